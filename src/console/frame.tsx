@@ -19,6 +19,7 @@ import { Slow } from './pages/slow.tsx'
 import { Sql } from './pages/sql/sql.tsx'
 import { Statements } from './pages/statements.tsx'
 import { Tables } from './pages/tables/tables.tsx'
+import { orphanedError } from './ui/change.ts'
 import { useAction, useTask } from './ui/hooks.ts'
 import { Button, Empty, Logo, PageHead, Problem, Text } from './ui/parts.tsx'
 import { hrefOf, route } from './ui/route.ts'
@@ -84,6 +85,9 @@ export function Frame({ who }: { who: ConsoleSession }) {
       </header>
       <main ref={main} tabIndex={-1}>
         <Problem error={leaving.error} />
+        <Problem error={useObservable(orphanedError)}>
+          <Button onClick={() => orphanedError.set(null)}>Dismiss</Button>
+        </Problem>
         <HandoverNotice />
         <Outage />
         <BarredNotice />

@@ -43,6 +43,11 @@ export function command<T>(...words: readonly Word[]): Promise<T> {
   return clientOf().command<T>(words)
 }
 
+/** For a dialog, whose Cancel button must stop the retries. */
+export function submitCommand(signal: AbortSignal, ...words: readonly Word[]): Promise<unknown> {
+  return clientOf().command(words, { signal })
+}
+
 /** Yields the raw messages of a watch. `path` is called for each connection. */
 export function follow<Message>(path: () => string, signal: AbortSignal): AsyncGenerator<Message> {
   return new Subscriptions(linkTo()).follow(

@@ -59,6 +59,9 @@ export async function saveRow(
   const now = await readAgain(run, relation, row)
   const { isStale } = shortfall
   if (!isStale) return { message: `Not saved: ${shortfall.reason}`, now, isStale }
+  // After a failover or a cancellation, the other change is often an earlier attempt at this one.
+  if (now !== null && changes.every(([name, value]) => cellOf(relation, now, name) === value))
+    return { message: 'The row already has what you entered.', now, isStale: false }
   const gone = relation.key.length > 0 ? 'deleted, or its key was changed,' : 'changed or deleted'
   const hidden = now === null && relation.isUnderPolicies ? ', or a policy now hides it' : ''
   const message = `Not saved: the row was ${now === null ? gone : 'changed'} after it was loaded${hidden}.`

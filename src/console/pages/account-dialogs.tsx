@@ -1,7 +1,7 @@
 /** Dialogs that create, change and drop an account. Each sends one statement or command, so it is atomic. */
 
 import { useState } from 'preact/hooks'
-import { command } from '../cluster/api.ts'
+import { submitCommand } from '../cluster/api.ts'
 import { session } from '../cluster/session.ts'
 import { runSql } from '../cluster/sql.ts'
 import { bytesOf } from '../text/bytes.ts'
@@ -58,8 +58,10 @@ function Create({ onClose, onDone }: DialogCallbacks) {
   const [name, setName] = useState('')
   const [password, setPassword] = useState('')
   const [role, setRole] = useState('user')
-  const create = () =>
-    runSql(`CREATE USER ${literal(name)} WITH PASSWORD ${literal(password)} ROLE ${role}`).then(onDone)
+  const create = (signal: AbortSignal) =>
+    runSql(`CREATE USER ${literal(name)} WITH PASSWORD ${literal(password)} ROLE ${role}`, { signal }).then(
+      onDone,
+    )
   return (
     <FormDialog title="New account" submitLabel="Create" onClose={onClose} onSubmit={create}>
       <Field label="Name" value={name} onInput={setName} isRequired />
@@ -71,7 +73,8 @@ function Create({ onClose, onDone }: DialogCallbacks) {
 
 function Role({ account, onClose, onDone }: DialogCallbacks & { account: AccountSummary }) {
   const [role, setRole] = useState(account.role)
-  const save = () => runSql(`ALTER USER ${literal(account.name)} SET ROLE ${role}`).then(onDone)
+  const save = (signal: AbortSignal) =>
+    runSql(`ALTER USER ${literal(account.name)} SET ROLE ${role}`, { signal }).then(onDone)
   const hint = `${ROLE_HINT} Switching between these two groups resets the account's rules.`
   return (
     <FormDialog title={`Role for ${account.name}`} submitLabel="Save" onClose={onClose} onSubmit={save}>
@@ -86,7 +89,8 @@ function Rules({ account, onClose, onDone }: DialogCallbacks & { account: Accoun
     .split(/[ \t\n]+/)
     .filter(Boolean)
     .map(bytesOf)
-  const save = () => command('ACL', 'SETUSER', account.name, ...NO_PRIVILEGES, ...words).then(onDone)
+  const save = (signal: AbortSignal) =>
+    submitCommand(signal, 'ACL', 'SETUSER', account.name, ...NO_PRIVILEGES, ...words).then(onDone)
   const hint =
     'Redis ACL rules: ~cart:* grants keys, &news grants a channel, and +@read or +set grants commands. They replace the current rules.'
   return (
@@ -99,7 +103,8 @@ function Rules({ account, onClose, onDone }: DialogCallbacks & { account: Accoun
 function Password({ name, onClose, onDone }: DialogCallbacks & { name: string }) {
   const [password, setPassword] = useState('')
   const [again, setAgain] = useState('')
-  const save = () => runSql(`ALTER USER ${literal(name)} SET PASSWORD ${literal(password)}`).then(onDone)
+  const save = (signal: AbortSignal) =>
+    runSql(`ALTER USER ${literal(name)} SET PASSWORD ${literal(password)}`, { signal }).then(onDone)
   const cut =
     `This revokes the account's tokens${name === session.value?.user ? ', and ends this console session' : ''}. ` +
     'Its open connections are closed only if it has a lockout.'
@@ -120,7 +125,8 @@ function Password({ name, onClose, onDone }: DialogCallbacks & { name: string })
 
 function Unlock({ name, onClose, onDone }: DialogCallbacks & { name: string }) {
   // Any ALTER USER unlocks, and this one changes nothing else.
-  const unlock = () => runSql(`ALTER USER ${literal(name)} SET LOCKOUT ON`).then(onDone)
+  const unlock = (signal: AbortSignal) =>
+    runSql(`ALTER USER ${literal(name)} SET LOCKOUT ON`, { signal }).then(onDone)
   return (
     <FormDialog title={`Unlock ${name}`} submitLabel="Unlock" onClose={onClose} onSubmit={unlock}>
       <p>Five wrong passwords in a row have locked this account, and five more will lock it again.</p>
@@ -129,7 +135,7 @@ function Unlock({ name, onClose, onDone }: DialogCallbacks & { name: string }) {
 }
 
 function Drop({ name, onClose, onDone }: DialogCallbacks & { name: string }) {
-  const drop = () => runSql(`DROP USER ${literal(name)}`).then(onDone)
+  const drop = (signal: AbortSignal) => runSql(`DROP USER ${literal(name)}`, { signal }).then(onDone)
   return (
     <ConfirmDialog title="Drop an account" name={name} submitLabel="Drop" onClose={onClose} onSubmit={drop}>
       The account loses access immediately. You can undo this for 30 days with{' '}

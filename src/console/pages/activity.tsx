@@ -1,9 +1,11 @@
 /** The Activity page: the running statements and open transactions of all nodes, with their locks. */
+
 import { useState } from 'preact/hooks'
 import { textRunner } from '../cluster/sql.ts'
 import { ACTIVITY_ROWS, type ActiveSession, readActivity, signalSession } from '../model/activity.ts'
 import { MAIN_DATABASE } from '../model/catalog.ts'
 import { NONE, span } from '../text/format.ts'
+import { doubtIfUnanswered } from '../ui/change.ts'
 import { FormDialog } from '../ui/dialog.tsx'
 import { useLoad } from '../ui/hooks.ts'
 import { Badge, Button, Empty, PageHead, Shown, Text } from '../ui/parts.tsx'
@@ -132,8 +134,11 @@ export function Activity() {
           closeLabel="Back"
           isDanger
           onClose={() => setChosen(null)}
-          onSubmit={() =>
-            signalSession(textRunner(MAIN_DATABASE), chosen.session, chosen.action).then(list.reload)
+          onSubmit={(signal) =>
+            signalSession(textRunner(MAIN_DATABASE, signal), chosen.session, chosen.action).then(
+              list.reload,
+              doubtIfUnanswered,
+            )
           }
         >
           <p>

@@ -78,7 +78,7 @@ export function Clients() {
           name={chosen.name || chosen.addr}
           submitLabel="Disconnect"
           onClose={() => setChosen(null)}
-          onSubmit={() => disconnect(chosen).then(list.reload)}
+          onSubmit={(signal) => disconnect(chosen, signal).then(list.reload)}
         >
           The client will not receive replies to its commands in progress. It can reconnect.
         </ConfirmDialog>
@@ -101,8 +101,11 @@ async function listClients(): Promise<Connected[]> {
 }
 
 /** Also matches the address: behind a load balancer, the id may belong to another node's client. */
-async function disconnect({ id, addr }: Connected): Promise<void> {
+async function disconnect({ id, addr }: Connected, signal: AbortSignal): Promise<void> {
   const body = JSON.stringify(['CLIENT', 'KILL', 'ID', id, 'ADDR', addr])
-  const { result } = await linkTo().ask<{ result: number }>({ path: '/v1/command', body, kind: 'risky' })
+  const { result } = await linkTo().ask<{ result: number }>(
+    { path: '/v1/command', body, kind: 'risky' },
+    { signal },
+  )
   if (result === 0) throw new Error('The client is no longer connected to this node')
 }

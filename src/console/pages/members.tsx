@@ -4,7 +4,7 @@
  */
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { command } from '../cluster/api.ts'
+import { submitCommand } from '../cluster/api.ts'
 import { view } from '../cluster/monitor.ts'
 import { bestMetrics, healthOf } from '../model/cluster-view.ts'
 import { displayText } from '../text/bytes.ts'
@@ -71,7 +71,7 @@ function Member({ row }: { row: MemberRow }) {
           title={`Transfer leadership to ${name}`}
           submitLabel="Transfer"
           onClose={close}
-          onSubmit={() => command('KVORUM', 'LEADER', 'TRANSFER', name)}
+          onSubmit={(signal) => submitCommand(signal, 'KVORUM', 'LEADER', 'TRANSFER', name)}
         >
           <p>Writes pause briefly during the transfer. No writes are lost.</p>
         </FormDialog>
@@ -82,7 +82,7 @@ function Member({ row }: { row: MemberRow }) {
           name={name}
           submitLabel="Remove"
           onClose={close}
-          onSubmit={() => command('KVORUM', 'NODE', 'REMOVE', name)}
+          onSubmit={(signal) => submitCommand(signal, 'KVORUM', 'NODE', 'REMOVE', name)}
         >
           The node will stop receiving data and lose its vote. To rejoin, it must be added again with an empty
           data directory.

@@ -1,7 +1,7 @@
 /** The slow log page, for the node that serves the console. */
 import { useState } from 'preact/hooks'
 import type { Key } from '../../client/web.ts'
-import { command } from '../cluster/api.ts'
+import { command, submitCommand } from '../cluster/api.ts'
 import { view } from '../cluster/monitor.ts'
 import { editableText } from '../text/bytes.ts'
 import { dateTime, latency } from '../text/format.ts'
@@ -84,7 +84,7 @@ export function Slow() {
           name={own}
           submitLabel="Clear"
           onClose={() => setAsked(false)}
-          onSubmit={() => command('SLOWLOG', 'RESET').then(log.reload)}
+          onSubmit={(signal) => submitCommand(signal, 'SLOWLOG', 'RESET').then(log.reload)}
         >
           This deletes all entries from this node's slow log.
         </ConfirmDialog>

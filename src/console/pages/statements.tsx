@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks'
 import { textRunner } from '../cluster/sql.ts'
 import { MAIN_DATABASE } from '../model/catalog.ts'
 import { count, latency, NONE } from '../text/format.ts'
+import { doubtIfUnanswered } from '../ui/change.ts'
 import { ConfirmDialog } from '../ui/dialog.tsx'
 import { useLoad } from '../ui/hooks.ts'
 import { Button, Empty, PageHead, Shown, Text } from '../ui/parts.tsx'
@@ -70,7 +71,8 @@ function Statement({ query, account }: Ranked) {
 export function Statements() {
   const ranking = useLoad('ranking', loadRanking)
   const [isAsked, setAsked] = useState(false)
-  const reset = () => textRunner(MAIN_DATABASE)({ sql: 'SELECT pg_stat_statements_reset()', params: [] })
+  const reset = (signal: AbortSignal) =>
+    textRunner(MAIN_DATABASE, signal)({ sql: 'SELECT pg_stat_statements_reset()', params: [] })
   return (
     <>
       <PageHead title="Statements" text="The 100 SQL statements that have taken the most time, on all nodes.">
@@ -101,7 +103,7 @@ export function Statements() {
           name="statements"
           submitLabel="Reset"
           onClose={() => setAsked(false)}
-          onSubmit={() => reset().then(ranking.reload)}
+          onSubmit={(signal) => reset(signal).then(ranking.reload, doubtIfUnanswered)}
         >
           This discards the statement statistics of all accounts, on all nodes.
         </ConfirmDialog>

@@ -1,8 +1,7 @@
 /** Dialogs and their form fields. They use the native element, which traps and restores the focus. */
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { trackChange } from '../cluster/api.ts'
 import { displayText } from '../text/bytes.ts'
-import { useAction } from './hooks.ts'
+import { useChange } from './change.ts'
 import { Button, type Parent, Problem } from './parts.tsx'
 
 /** For a longer name, only this many characters have to be typed. */
@@ -15,7 +14,14 @@ interface DialogProps extends Parent {
   readonly onClose: () => void
 }
 
-export function Dialog({ title, placement, onClose, children }: DialogProps) {
+/** `onCancel` replaces closing as the effect of Escape. A browser closes the dialog anyway at a second Escape. */
+export function Dialog({
+  title,
+  placement,
+  onClose,
+  onCancel,
+  children,
+}: DialogProps & { onCancel?: (() => void) | undefined }) {
   const element = useRef<HTMLDialogElement>(null)
   const id = useId()
   useLayoutEffect(() => {
@@ -35,6 +41,11 @@ export function Dialog({ title, placement, onClose, children }: DialogProps) {
       }
       aria-labelledby={id}
       onClose={({ currentTarget }) => currentTarget.isConnected && onClose()}
+      onCancel={(event) => {
+        if (onCancel === undefined) return
+        event.preventDefault()
+        onCancel()
+      }}
     >
       <h2 id={id}>{displayText(title)}</h2>
       {children}
@@ -45,8 +56,8 @@ export function Dialog({ title, placement, onClose, children }: DialogProps) {
 interface FormProps extends DialogProps {
   readonly submitLabel: string
   readonly closeLabel?: string
-  /** The dialog closes if this succeeds, and shows the error otherwise. */
-  readonly onSubmit: () => Promise<unknown>
+  /** The dialog closes if this succeeds, and shows the error otherwise. Its requests must end with the signal. */
+  readonly onSubmit: (signal: AbortSignal) => Promise<unknown>
   readonly isDanger?: boolean
   readonly isOff?: boolean
 }
@@ -60,18 +71,18 @@ export function FormDialog({
   children,
   ...dialog
 }: FormProps) {
-  const action = useAction()
+  const action = useChange(dialog.onClose)
   const submit = (event: Event): void => {
     event.preventDefault()
-    action.run(() => trackChange(onSubmit).then(dialog.onClose))
+    action.run((signal) => onSubmit(signal).then(dialog.onClose))
   }
   return (
-    <Dialog {...dialog}>
+    <Dialog {...dialog} onCancel={action.isBusy ? action.cancel : undefined}>
       <form method="post" onSubmit={submit}>
         {children}
         <Problem error={action.error} />
         <div class="actions">
-          <Button onClick={dialog.onClose}>{closeLabel}</Button>
+          <Button onClick={action.cancel}>{action.isInDoubt ? 'Close' : closeLabel}</Button>
           <button
             type="submit"
             class={isDanger ? 'danger solid' : 'primary'}

@@ -1,6 +1,6 @@
 /**
- * Paging and editing of each collection type. An element is replaced only if it is unchanged since it was read; a
- * script compares and writes atomically.
+ * Paging and editing of each collection type. An element is replaced or removed only if it is unchanged since it was
+ * read, and added only if its key still exists. Where no command does that, a script compares and writes atomically.
  */
 import { randomId } from '../../../client/link/bytes.ts'
 import type { Key, Word } from '../../../client/web.ts'
@@ -18,10 +18,17 @@ export interface Element {
   readonly value: string
 }
 
+export interface SeenElement extends Element {
+  /** The fields and values of a stream's entry. */
+  readonly words?: readonly string[] | undefined
+}
+
 /** An element as read. Its value may be large, so it is decoded only as far as needed. */
 export interface ElementRow {
   readonly name: string
   readonly value: Key
+  /** All fields of a stream's entry, of which `value` is only a preview. */
+  readonly fields?: readonly ElementRow[]
 }
 
 export interface ElementPage {
@@ -43,9 +50,12 @@ export interface CollectionEditor {
   readonly finder: string
   /** `cursor`: '' for the first page; `sought`: '' for all. */
   readonly page: (ask: RunCommand, key: Key, cursor: string, sought: string) => Promise<ElementPage>
-  readonly add: (key: Key, element: Element) => Word[]
+  /** Adds an element, and creates the key if there is none. */
+  readonly create: (key: Key, element: Element) => Word[]
+  /** For a type whose elements need not be new: like `create`, but it returns 0 or null if there is no key. */
+  readonly append?: (key: Key, element: Element) => Word[]
   readonly change?: (key: Key, old: Element, value: string) => Word[]
-  readonly remove: (key: Key, element: Element) => Word[]
+  readonly remove: (key: Key, old: SeenElement) => Word[]
 }
 
 // A script that is denied halfway is not rolled back, so each first tries its last command as a no-op.
@@ -58,6 +68,8 @@ keep()
 redis.call('HSET', KEYS[1], ARGV[1], ARGV[3])
 keep()
 return 1`
+const REMOVE_FIELD = `if redis.call('HGET', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
+return redis.call('HDEL', KEYS[1], ARGV[1])`
 const SET_ITEM = `if redis.call('LINDEX', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
 redis.call('LSET', KEYS[1], ARGV[1], ARGV[3])
 return 1`
@@ -66,14 +78,24 @@ const REMOVE_ITEM = `if redis.call('LINDEX', KEYS[1], ARGV[1]) ~= ARGV[2] then r
 redis.call('LREM', KEYS[1], 1, ARGV[3])
 redis.call('LSET', KEYS[1], ARGV[1], ARGV[3])
 return redis.call('LREM', KEYS[1], 1, ARGV[3])`
-const SET_SCORE = `local score = redis.call('ZSCORE', KEYS[1], ARGV[1])
-if not score or (score ~= ARGV[2] and tonumber(score) ~= tonumber(ARGV[2])) then return 0 end
+const SAME_SCORE = `local score = redis.call('ZSCORE', KEYS[1], ARGV[1])
+if not score or (score ~= ARGV[2] and tonumber(score) ~= tonumber(ARGV[2])) then return 0 end`
+const SET_SCORE = `${SAME_SCORE}
 redis.call('ZADD', KEYS[1], ARGV[3], ARGV[1])
 return 1`
+const REMOVE_SCORED = `${SAME_SCORE}
+return redis.call('ZREM', KEYS[1], ARGV[1])`
+/** An entry never changes, but a stream that was created again can have another one with its ID. */
+const REMOVE_ENTRY = `local entry = redis.call('XRANGE', KEYS[1], ARGV[1], ARGV[1])[1]
+if not entry or #entry[2] ~= #ARGV - 1 then return 0 end
+for at, word in ipairs(entry[2]) do if word ~= ARGV[at + 1] then return 0 end end
+return redis.call('XDEL', KEYS[1], ARGV[1])`
+const IF_KEY_EXISTS = `if redis.call('EXISTS', KEYS[1]) == 0 then return false end
+return redis.call(unpack(ARGV))`
 
 const script =
   (text: string) =>
-  (key: Key, { name, value }: Element, next: string): Word[] => [
+  (key: Key, { name, value }: Element, next = ''): Word[] => [
     'EVAL',
     text,
     1,
@@ -88,9 +110,9 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
     asked: ['Field', 'Value'],
     finder: 'Filter fields',
     page: scan('HSCAN', pairsOf),
-    add: (key, { name, value }) => ['HSETNX', key, bytesOf(name), bytesOf(value)],
+    create: (key, { name, value }) => ['HSETNX', key, bytesOf(name), bytesOf(value)],
     change: script(SET_FIELD),
-    remove: (key, { name }) => ['HDEL', key, bytesOf(name)],
+    remove: script(REMOVE_FIELD),
   },
   list: {
     noun: 'item',
@@ -106,7 +128,8 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
         () => String(from + PAGE),
       )
     },
-    add: (key, { value }) => ['RPUSH', key, bytesOf(value)],
+    create: (key, { value }) => ['RPUSH', key, bytesOf(value)],
+    append: (key, { value }) => ['RPUSHX', key, bytesOf(value)],
     change: script(SET_ITEM),
     remove: (key, element) => script(REMOVE_ITEM)(key, element, `removed ${randomId()}`),
   },
@@ -116,7 +139,7 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
     asked: ['Member', null],
     finder: 'Filter members',
     page: scan('SSCAN', (names) => names.map((name) => rowOf(name, ''))),
-    add: (key, { name }) => ['SADD', key, bytesOf(name)],
+    create: (key, { name }) => ['SADD', key, bytesOf(name)],
     remove: (key, { name }) => ['SREM', key, bytesOf(name)],
   },
   zset: {
@@ -133,9 +156,9 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
         () => String(from + PAGE),
       )
     },
-    add: (key, { name, value }) => ['ZADD', key, 'NX', value.trim(), bytesOf(name)],
+    create: (key, { name, value }) => ['ZADD', key, 'NX', value.trim(), bytesOf(name)],
     change: (key, old, value) => script(SET_SCORE)(key, old, value.trim()),
-    remove: (key, { name }) => ['ZREM', key, bytesOf(name)],
+    remove: script(REMOVE_SCORED),
   },
   stream: {
     noun: 'entry',
@@ -151,16 +174,32 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
         'COUNT',
         PAGE + 1,
       ])
-      const lines = (words: Key[]): string[] =>
-        pairsOf(words).map(({ name, value }) => `${name}: ${previewText(value, SHOWN_CHARACTERS)}`)
       return paged(
-        entries.map(([name, words]) => ({ name, value: lines(words).join('\n') })),
+        entries.map(([id, words]) => entryOf(id, pairsOf(words))),
         ({ name }) => name,
       )
     },
-    add: (key, { name, value }) => ['XADD', key, '*', bytesOf(name), bytesOf(value)],
-    remove: (key, { name }) => ['XDEL', key, name],
+    create: (key, { name, value }) => ['XADD', key, '*', bytesOf(name), bytesOf(value)],
+    append: (key, { name, value }) => ['XADD', key, 'NOMKSTREAM', '*', bytesOf(name), bytesOf(value)],
+    remove: (key, { name, words = [] }) => ['EVAL', REMOVE_ENTRY, 1, key, name, ...words.map(bytesOf)],
   },
+}
+
+/** Adds an element to a key that exists. Creating the key again would revive it, and without its TTL. */
+export async function addElement(
+  ask: RunCommand,
+  { noun, create, append }: CollectionEditor,
+  key: Key,
+  element: Element,
+): Promise<void> {
+  const reply = await ask(append?.(key, element) ?? ['EVAL', IF_KEY_EXISTS, 1, key, ...create(key, element)])
+  if (reply === 0 && append === undefined) throw new Error(`This ${noun} already exists`)
+  if (!reply) throw new Error('Not added: the key was deleted or has expired')
+}
+
+function entryOf(id: string, fields: readonly ElementRow[]): ElementRow {
+  const lines = fields.map(({ name, value }) => `${name}: ${previewText(value, SHOWN_CHARACTERS)}`)
+  return { name: id, value: lines.join('\n'), fields }
 }
 
 function rowOf(name: Key, value: Key): ElementRow {

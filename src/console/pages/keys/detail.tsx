@@ -33,8 +33,8 @@ export function Detail({ keyRef, changes, onRead }: DetailProps) {
   useEffect(() => {
     if (item !== undefined) onRead(item && { name, type: typeOf(item), endsAtMs: item.endsAtMs })
   }, [item])
-  const remove = async (): Promise<void> => {
-    await clientOf(keyRef.database).delete(bytesOf(name))
+  const remove = async (signal: AbortSignal): Promise<void> => {
+    await clientOf(keyRef.database).delete(bytesOf(name), { signal })
     onRead(null)
     setParams({ key: undefined })
   }
@@ -141,11 +141,11 @@ function TtlDialog({
 }) {
   const [left] = useState(item.endsAtMs === null ? '' : span(item.endsAtMs - Date.now()))
   const [text, setText] = useState(left)
-  const save = async (): Promise<void> => {
+  const save = async (signal: AbortSignal): Promise<void> => {
     // The displayed TTL is rounded down, so saving it would expire the key early.
     if (text === left) return
     const ttlMs = parseTtl(text)
-    const isChanged = await clientOf(keyRef.database).expire(bytesOf(keyRef.name), ttlMs)
+    const isChanged = await clientOf(keyRef.database).expire(bytesOf(keyRef.name), ttlMs, { signal })
     if (!isChanged && ttlMs !== null) throw new Error('The TTL was not set: the key no longer exists')
     onDone()
   }

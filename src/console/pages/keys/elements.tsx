@@ -1,4 +1,4 @@
-/** The element view of a collection: one page of elements, with dialogs to add, edit and remove one. */
+/** The element view of a collection: one page of elements, with dialogs to view, add, edit and remove one. */
 import { useEffect, useState } from 'preact/hooks'
 import type { Word } from '../../../client/web.ts'
 import { clientOf } from '../../cluster/api.ts'
@@ -9,10 +9,18 @@ import { useDraft } from '../../ui/drafts.ts'
 import { useLoad } from '../../ui/hooks.ts'
 import { Button, Empty, Shown, Text } from '../../ui/parts.tsx'
 import { Table, type TableColumn } from '../../ui/table.tsx'
-import { type CollectionEditor, type Element, type ElementRow, SHOWN_CHARACTERS } from './collections.ts'
+import {
+  addElement,
+  type CollectionEditor,
+  type Element,
+  type ElementRow,
+  type SeenElement,
+  SHOWN_CHARACTERS,
+} from './collections.ts'
+import { ElementView } from './element-view.tsx'
 import { EDITED_BYTES, type KeyRef } from './item.ts'
 
-interface Task extends Element {
+interface Task extends SeenElement {
   readonly kind: 'add' | 'change' | 'remove'
   /** The element's value when it was selected. */
   readonly old: string
@@ -30,6 +38,7 @@ export function Elements({ keyRef, type, collection, revision, onChanged }: Elem
   /** The cursors of all pages up to and including the current one. */
   const [cursors, setCursors] = useState<readonly string[]>([''])
   const [task, setTask] = useDraft<Task>(`${type} ${keyRef.database} ${keyRef.name}`)
+  const [viewed, setViewed] = useState<ElementRow | null>(null)
   const [sought, setSought] = useState('')
   const [firstRevision] = useState(revision)
   const cursor = cursors.at(-1) ?? ''
@@ -63,7 +72,7 @@ export function Elements({ keyRef, type, collection, revision, onChanged }: Elem
           rows.length === 0 ? (
             <Empty title={next === null ? 'No elements' : 'No matches yet. Select Next to keep searching'} />
           ) : (
-            <Table label="Elements" columns={columnsOf(collection, setTask)} rows={rows} />
+            <Table label="Elements" columns={columnsOf(collection, setTask, setViewed)} rows={rows} />
           )
         }
       </Shown>
@@ -78,6 +87,7 @@ export function Elements({ keyRef, type, collection, revision, onChanged }: Elem
           </Button>
         </footer>
       )}
+      {viewed && <ElementView collection={collection} row={viewed} onClose={() => setViewed(null)} />}
       {task && (
         <TaskDialog
           keyRef={keyRef}
@@ -94,26 +104,27 @@ export function Elements({ keyRef, type, collection, revision, onChanged }: Elem
 function columnsOf(
   { titles: [name, value], change }: CollectionEditor,
   begin: (task: Task) => void,
+  view: (row: ElementRow) => void,
 ): TableColumn<ElementRow>[] {
   const taskOf = (kind: Task['kind'], row: ElementRow): Task => {
     const old = editableText(row.value, true)
-    return { kind, name: row.name, value: kind === 'change' ? old : '', old }
+    const words = row.fields?.flatMap((field) => [field.name, editableText(field.value)])
+    return { kind, name: row.name, value: kind === 'change' ? old : '', old, words }
   }
-  const button = (title: string, kind: Task['kind'], element: ElementRow) => (
-    <Button
-      kind="quiet"
-      label={`${title} ${element.name.slice(0, 100)}`}
-      onClick={() => begin(taskOf(kind, element))}
-    >
-      {title}
-    </Button>
-  )
-  const actions = (element: ElementRow) => (
-    <>
-      {change && element.value.length <= EDITED_BYTES && button('Edit', 'change', element)}
-      {button('Remove', 'remove', element)}
-    </>
-  )
+  const actions = (row: ElementRow) => {
+    const button = (title: string, onClick: () => void) => (
+      <Button kind="quiet" label={`${title} ${row.name.slice(0, 100)}`} onClick={onClick}>
+        {title}
+      </Button>
+    )
+    return (
+      <>
+        {button('View', () => view(row))}
+        {change && row.value.length <= EDITED_BYTES && button('Edit', () => begin(taskOf('change', row)))}
+        {button('Remove', () => begin(taskOf('remove', row)))}
+      </>
+    )
+  }
   return [
     {
       title: name,
@@ -145,19 +156,22 @@ interface TaskProps extends Omit<ElementsProps, 'revision' | 'type'> {
 }
 
 function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) {
-  const { noun, asked, add, change, remove } = collection
+  const { noun, asked, change, remove } = collection
   const key = bytesOf(keyRef.name)
-  const seen = { name: task.name, value: task.old }
+  const seen = { name: task.name, value: task.old, words: task.words }
   // Reload the key only on close: if it is gone, the dialog would vanish with its input and its error.
   const onClose = (): void => {
     onTask(null)
     onChanged()
   }
-  const give = (words: readonly Word[], refusal: string) => async (): Promise<void> => {
-    const reply = await clientOf(keyRef.database).command(words)
-    if (reply === 0) throw new Error(refusal)
+  const asker =
+    (signal: AbortSignal) =>
+    <T,>(words: readonly Word[]): Promise<T> =>
+      clientOf(keyRef.database).command<T>(words, { signal })
+  const give = async (signal: AbortSignal, words: readonly Word[], refusal: string): Promise<void> => {
+    if ((await asker(signal)(words)) === 0)
+      throw new Error(`${refusal}: the ${noun} was changed or removed after it was loaded`)
   }
-  const stale = `Not saved: the ${noun} was changed or removed after it was loaded`
   if (task.kind === 'remove') {
     return (
       <ConfirmDialog
@@ -165,7 +179,7 @@ function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) 
         name={task.name}
         submitLabel="Remove"
         onClose={onClose}
-        onSubmit={give(remove(key, seen), stale)}
+        onSubmit={(signal) => give(signal, remove(key, seen), 'Not removed')}
       >
         This removes the {noun} from <Text of={keyRef.name} max={100} />
         {task.old === '' ? '.' : ': '}
@@ -176,9 +190,10 @@ function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) 
     )
   }
   const isNew = task.kind === 'add' || change === undefined
-  const submit = isNew
-    ? give(add(key, task), `This ${noun} already exists`)
-    : give(change(key, seen, task.value), stale)
+  const submit = (signal: AbortSignal): Promise<void> =>
+    isNew
+      ? addElement(asker(signal), collection, key, task)
+      : give(signal, change(key, seen, task.value), 'Not saved')
   return (
     <FormDialog
       title={isNew ? `Add ${noun}` : `Edit ${noun} ${task.name.slice(0, 100)}`}

@@ -50,12 +50,15 @@ export async function readItem({ database, name }: KeyRef, signal?: AbortSignal)
 export async function putItem(
   { database, name }: KeyRef,
   { bytes, type, revision, ttlMs }: Put,
+  signal?: AbortSignal,
 ): Promise<boolean> {
   const key = keyJson(bytesOf(name))
   const expiry = ttlMs === null ? { keep_ttl: true } : { ttl: `${wholeMs(ttlMs)}ms` }
   const set = { op: 'set', ...key, value_base64: toBase64(bytes), type: type ?? undefined, ...expiry }
   const body = JSON.stringify({ compare: [{ ...key, revision }], then: [set] })
-  return (await linkTo(database).ask<Reply>({ path: `/v1/txn?db=${database}`, body, kind: 'once' })).succeeded
+  return (
+    await linkTo(database).ask<Reply>({ path: `/v1/txn?db=${database}`, body, kind: 'once' }, { signal })
+  ).succeeded
 }
 
 export function bytesIn({ value, value_base64 = '' }: ItemJson): Uint8Array {

@@ -37,7 +37,8 @@ interface NewKeyProps {
 
 export function NewKey({ database, draft, onDraft, onMade }: NewKeyProps) {
   const set = (part: Partial<KeyDraft>): void => onDraft({ ...draft, ...part })
-  const submit = () => make(database, draft).then(() => onMade(editableText(bytesOf(draft.key))))
+  const submit = (signal: AbortSignal) =>
+    make(database, draft, signal).then(() => onMade(editableText(bytesOf(draft.key))))
   return (
     <FormDialog title="New key" submitLabel="Create" onClose={() => onDraft(null)} onSubmit={submit}>
       <Field label="Name" value={draft.key} onInput={(key) => set({ key })} isRequired />
@@ -62,7 +63,7 @@ export function NewKey({ database, draft, onDraft, onMade }: NewKeyProps) {
   )
 }
 
-async function make(database: KeyDatabase, draft: KeyDraft): Promise<void> {
+async function make(database: KeyDatabase, draft: KeyDraft, signal: AbortSignal): Promise<void> {
   const keyRef = { database, name: draft.key }
   const ttlMs = parseTtl(draft.lifetime)
   const collection = COLLECTIONS[draft.type]
@@ -70,12 +71,12 @@ async function make(database: KeyDatabase, draft: KeyDraft): Promise<void> {
     const bytes = bytesOf(draft.value)
     if (draft.type === JSON_TYPE) requireJson(bytes)
     const type = draft.type === JSON_TYPE ? 'application/json' : null
-    if (!(await putItem(keyRef, { bytes, type, revision: 0, ttlMs }))) throw new Error(TAKEN)
+    if (!(await putItem(keyRef, { bytes, type, revision: 0, ttlMs }, signal))) throw new Error(TAKEN)
     return
   }
-  if ((await readItem(keyRef)) !== null) throw new Error(TAKEN)
+  if ((await readItem(keyRef, signal)) !== null) throw new Error(TAKEN)
   const key = bytesOf(draft.key)
-  const add = collection.add(key, draft)
+  const add = collection.create(key, draft)
   const words = ttlMs === null ? add : ['EVAL', CREATE_WITH_TTL, 1, key, wholeMs(ttlMs), ...add]
-  if ((await clientOf(database).command(words)) === 0) throw new Error(TAKEN)
+  if ((await clientOf(database).command(words, { signal })) === 0) throw new Error(TAKEN)
 }

@@ -4,8 +4,7 @@
  */
 import { useMemo, useState } from 'preact/hooks'
 import { trackChange } from '../../cluster/api.ts'
-import { bytesOf, ESCAPES, editableText, truncateUtf8 } from '../../text/bytes.ts'
-import { size } from '../../text/format.ts'
+import { bytesOf, ESCAPES } from '../../text/bytes.ts'
 import { indented, isJsonDocument, isJsonMedia, requireJson } from '../../text/json.ts'
 import { saveFile } from '../../ui/download.tsx'
 import { useDraft } from '../../ui/drafts.ts'
@@ -13,6 +12,7 @@ import { useAction } from '../../ui/hooks.ts'
 import { JsonText, TextEditor } from '../../ui/json.tsx'
 import { Button, Problem } from '../../ui/parts.tsx'
 import { EDITED_BYTES, type KeyRef, type LoadedKey, putItem } from './item.ts'
+import { usePieces } from './pieces.tsx'
 
 interface Edit {
   readonly text: string
@@ -42,15 +42,12 @@ export function Value({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKe
   const [draft, setEdit] = useEdit(keyRef)
   const action = useAction()
   const isLarge = item.bytes.length > EDITED_BYTES
-  const stored = useMemo(
-    () => editableText(isLarge ? truncateUtf8(item.bytes, EDITED_BYTES) : item.bytes, true),
-    [item],
-  )
+  const { text: stored, pager } = usePieces(item.bytes)
   const edit = draft?.text === stored ? null : draft
   const { text, revision } = edit ?? { text: stored, revision: item.revision }
   const isStale = revision !== item.revision
   const [isEditing, setEditing] = useState(false)
-  const formatted = useMemo(() => (isJsonDocument(stored) ? indented(stored) : null), [stored])
+  const formatted = useMemo(() => (!isLarge && isJsonDocument(stored) ? indented(stored) : null), [stored])
   const isFormatted = formatted !== null && edit === null && !isEditing
   const type = (next: string): void => setEdit(next === stored ? null : { text: next, revision })
   const save = (over: number): void =>
@@ -98,24 +95,25 @@ export function Value({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKe
       )}
       <Problem error={action.error} />
       <footer class="actions">
-        <small>
-          {isLarge
-            ? `This value is too large to edit. Showing the first ${size(EDITED_BYTES)}.`
-            : noteOn(text)}
-        </small>
+        <small>{isLarge ? 'This value is too large to edit.' : noteOn(text)}</small>
+        {pager}
         <Button onClick={() => saveFile('value', 'bin', [item.bytes.slice()])}>Download</Button>
         {isFormatted ? (
           <Button onClick={() => setEditing(true)}>Edit</Button>
         ) : (
-          <>
-            {!isLarge && isJsonDocument(text) && <Button onClick={() => type(indented(text))}>Indent</Button>}
-            <Button isOff={edit === null && formatted === null} onClick={discard}>
-              Discard
-            </Button>
-            <Button kind="primary" isOff={edit === null || isStale} onClick={() => save(revision)}>
-              Save
-            </Button>
-          </>
+          (!isLarge || edit !== null) && (
+            <>
+              {!isLarge && isJsonDocument(text) && (
+                <Button onClick={() => type(indented(text))}>Indent</Button>
+              )}
+              <Button isOff={action.isBusy || (edit === null && formatted === null)} onClick={discard}>
+                Discard
+              </Button>
+              <Button kind="primary" isOff={edit === null || isStale} onClick={() => save(revision)}>
+                Save
+              </Button>
+            </>
+          )
         )}
       </footer>
     </div>

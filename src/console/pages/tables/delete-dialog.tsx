@@ -20,7 +20,8 @@ interface DeleteProps {
 
 export function DeleteDialog({ database, relation, rows, onClose, onChanged }: DeleteProps) {
   const actions = relation.referrers.filter(({ onDelete }) => /^(CASCADE|SET)/.test(onDelete))
-  const submit = () => removeRows(textRunner(database), relation, rows).finally(onChanged)
+  const submit = (signal: AbortSignal) =>
+    removeRows(textRunner(database, signal), relation, rows).finally(onChanged)
   return (
     <FormDialog
       title={`Delete ${counted(rows.length, 'row')} from ${relation.table}`}

@@ -10,9 +10,10 @@ import { addRow, type MissedEdit, saveRow } from '../../model/row-changes.ts'
 import type { RowFilter } from '../../model/row-query.ts'
 import { type CellChange, cellOf, readAgain, type SeenRow } from '../../model/rows.ts'
 import { CellView } from '../../ui/cell.tsx'
+import { type DialogChange, useChange } from '../../ui/change.ts'
 import { Dialog } from '../../ui/dialog.tsx'
 import { saveFile } from '../../ui/download.tsx'
-import { useAction, useLoad } from '../../ui/hooks.ts'
+import { useLoad } from '../../ui/hooks.ts'
 import { Icon } from '../../ui/icon.tsx'
 import { Button, Problem, Shown, Text } from '../../ui/parts.tsx'
 import { linkedRowsHref } from './address.ts'
@@ -58,6 +59,7 @@ export function rowTitle(relation: Relation, row: SeenRow): string {
 export function RowDialog(props: RowProps) {
   const { edit, onEdit } = props
   const { relation, row, column, anchor, isLoaded } = edit
+  const action = useChange(() => onEdit(null))
   const isCut = row?.cut.some((at) => column === null || at === column)
   return (
     <Dialog
@@ -66,11 +68,12 @@ export function RowDialog(props: RowProps) {
       }
       placement={column === null ? 'side' : anchor}
       onClose={() => onEdit(null)}
+      onCancel={action.isBusy ? action.cancel : undefined}
     >
       {row && isCut && !isLoaded && canIdentifyRows(relation) ? (
         <RowLoader {...props} row={row} />
       ) : (
-        <RowForm {...props} />
+        <RowForm {...props} action={action} />
       )}
     </Dialog>
   )
@@ -97,10 +100,16 @@ function RowLoader({ database, edit, row, onEdit }: RowProps & { row: SeenRow })
 /** What became of a row whose edit was not saved. */
 type Conflict = MissedEdit & { readonly before: SeenRow }
 
-function RowForm({ database, edit, onEdit, onChanged, onAdded }: RowProps) {
+function RowForm({
+  database,
+  edit,
+  onEdit,
+  onChanged,
+  onAdded,
+  action,
+}: RowProps & { action: DialogChange }) {
   const { relation, row, column, inputs } = edit
   const [conflict, setConflict] = useState<Conflict | null>(null)
-  const action = useAction()
   const shown = [...relation.columns.entries()].filter(([at]) => column === null || at === column)
   const mayEdit = (one: RelationColumn): boolean =>
     row === null ? one.mayInsert && !one.isGenerated : canEdit(relation, one)
@@ -111,8 +120,8 @@ function RowForm({ database, edit, onEdit, onChanged, onAdded }: RowProps) {
     relation.key.includes(name) && (row !== null || initial !== null)
   const [first] = editable.find(([, one]) => !isSettled(one)) ?? editable[0] ?? shown[0] ?? []
   const isReady = row === null || (inputs.length > 0 && conflict?.now !== null)
-  const save = async (): Promise<void> => {
-    const run = textRunner(database)
+  const save = async (signal: AbortSignal): Promise<void> => {
+    const run = textRunner(database, signal)
     const changes = inputs.map(
       ([at, input, isEscaped]): CellChange => [
         relation.columns[at]?.name ?? '',
@@ -130,7 +139,7 @@ function RowForm({ database, edit, onEdit, onChanged, onAdded }: RowProps) {
   }
   const submit = (event: Event): void => {
     event.preventDefault()
-    if (isReady) action.run(() => save().finally(onChanged))
+    if (isReady) action.run((signal) => save(signal).finally(onChanged))
   }
   const enter = (at: number, input: CellValue | undefined, isEscaped: boolean): void => {
     const others = inputs.filter(([index]) => index !== at)
@@ -139,8 +148,9 @@ function RowForm({ database, edit, onEdit, onChanged, onAdded }: RowProps) {
     onEdit({ ...edit, inputs: isSame ? others : [...others, [at, input, isEscaped]] })
   }
   const download = (at: number): void =>
-    action.run(async () => {
-      const whole = row && (await readAgain(textRunner(database), relation, row, Number.POSITIVE_INFINITY))
+    action.run(async (signal) => {
+      const whole =
+        row && (await readAgain(textRunner(database, signal), relation, row, Number.POSITIVE_INFINITY))
       if (!whole) throw new Error(ROW_GONE)
       saveFile(relation.columns[at]?.name ?? '', 'txt', [whole.cells[at] ?? ''])
     })
@@ -167,7 +177,7 @@ function RowForm({ database, edit, onEdit, onChanged, onAdded }: RowProps) {
       {conflict && <ConflictNotice relation={relation} conflict={conflict} />}
       <Problem error={action.error} />
       <div class="actions">
-        <Button onClick={() => onEdit(null)}>{isForm ? 'Cancel' : 'Close'}</Button>
+        <Button onClick={action.cancel}>{isForm && !action.isInDoubt ? 'Cancel' : 'Close'}</Button>
         {isForm && (
           <button type="submit" class="primary" disabled={!isReady} aria-busy={action.isBusy}>
             {row === null ? 'Add' : conflict?.now && conflict.isStale ? 'Save anyway' : 'Save'}
