@@ -128,7 +128,11 @@ function withLaunchOptions(command: Command): Command {
       `${what} of node1 (default: ${fallback}). The other nodes use the next ports.`,
     ).argParser(wholeNumber(1, PORT_MAX))
   withJson(command, 'Print the leader, the console URL, and the nodes and their ports as JSON.')
-    .argument('[flags...]', 'Flags of kvorum start to pass to every node. Put them after --.')
+    .argument(
+      '[flags...]',
+      'Flags of kvorum start to pass to every node. Put them after --. Except for secrets, they are kept for later starts.',
+    )
+    .option('--forget-flags', 'Drop the flags after -- that earlier starts have kept.')
     .option('--nodes <COUNT>', 'Number of nodes in a new cluster (default: 3).', wholeNumber(1, NODES_MAX))
     .option(
       '--shards <COUNT>',
