@@ -1,4 +1,5 @@
 /** Metrics of scheduled backups. */
+import { UNKNOWN_BACKUPS } from '../protocol/backup-status.ts'
 
 /** What this node knows about scheduled backups. Times are wall-clock times in ms. */
 export interface BackupMetrics {
@@ -29,3 +30,6 @@ export const NO_BACKUPS: BackupMetrics = {
   damaged: 0,
   logMs: null,
 }
+
+/** The measurements of a node that has not joined a cluster yet. */
+export const NO_SCHEDULE = { backups: NO_BACKUPS, backupStatus: UNKNOWN_BACKUPS }

@@ -5,6 +5,7 @@ import { AclRules } from '../engine/accounts/acl/rules.ts'
 import type { Effects } from '../engine/effects/effects.ts'
 import type { PlacementSettings } from '../engine/shards/placement.ts'
 import type { Histogram } from '../lib/histogram.ts'
+import type { BackupStatus } from '../protocol/backup-status.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
 import type { ConfState, Role } from '../raft/types.ts'
@@ -239,6 +240,8 @@ export interface NodeMetrics extends GroupMetrics {
   readonly slots: readonly SlotMetrics[]
   /** Scheduled backups. */
   readonly backups: BackupMetrics
+  /** It has the causes of failures, which not every account may see. */
+  readonly backupStatus: BackupStatus
 }
 
 /** D5: a replication slot, as this node has applied it. */

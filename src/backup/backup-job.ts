@@ -17,6 +17,7 @@ import { backupParts, lastEntries } from '../storage/backup/sharded-manifest.ts'
 import { takeBackup } from '../storage/backup/take-backup.ts'
 import type { BackupSource } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
+import type { BackupHistory } from './judge-backups.ts'
 import { type LeaderDestination, NOT_WANTED, notLeading } from './leader-destination.ts'
 import { type OwnBackup, ownBackups } from './own-backups.ts'
 import { RetryState } from './retry-state.ts'
@@ -24,6 +25,8 @@ import type { BackupScrubber } from './scrub.ts'
 
 /** A gap in the log archive triggers a backup at once, but at most this often. */
 const GAP_PAUSE_MS = 5 * 60_000
+/** Between backups, only a listing shows whether the destination still works and has them. */
+const LISTING_MS = 60_000
 const SECOND_MS = 1_000
 
 export interface BackupJobOptions {
@@ -34,7 +37,7 @@ export interface BackupJobOptions {
   readonly logger: Logger
   /** Log time while this node leads and the plan is current; else null. */
   readonly logMs: () => number | null
-  readonly wallTime: Pick<WallTime, 'toWall' | 'whenShown'>
+  readonly wallTime: Pick<WallTime, 'toWall' | 'toLog' | 'whenShown'>
   readonly appliedIndex: () => number
   readonly destination: (done: Callback<LeaderDestination>) => void
   readonly openSource: (done: Callback<BackupSource>) => void
@@ -51,6 +54,8 @@ export class BackupJob {
   /** This cluster's backups, newest last; null until they are listed in this term of leadership. */
   #backups: readonly OwnBackup[] | null = null
   #isBusy = false
+  /** The log time of the last attempt, which began with a listing. */
+  #triedMs = 0
   /** The log archive can continue only after the next backup. */
   hasGap = false
   /** The earliest time at which another gap may trigger a backup. */
@@ -65,6 +70,7 @@ export class BackupJob {
   #lastLogMs = 0
   /** The duration of the last backup. */
   durationMs = 0
+  #retention: BackupHistory['retention'] = null
 
   constructor(options: BackupJobOptions) {
     const { logger, clock, plan } = options
@@ -100,12 +106,12 @@ export class BackupJob {
     this.#lastLogMs = backups.at(-1)?.logMs ?? this.#lastLogMs
   }
 
-  /**
-   * The start of the newest backup that this node ever saw here, converted to wall-clock time as it is now. Its id may
-   * differ if the clocks were wrong then.
-   */
-  get lastMs(): number {
-    return this.#options.wallTime.toWall(this.#lastLogMs)
+  get history(): BackupHistory {
+    return { lastMs: this.#lastLogMs, retention: this.#retention }
+  }
+
+  get isListed(): boolean {
+    return this.#backups !== null
   }
 
   get failures(): number {
@@ -121,7 +127,10 @@ export class BackupJob {
 
   /** `atMs` is log time. */
   tick(atMs: number): void {
-    if (this.#isBusy || !this.attempts.mayTry || !this.#isDue(atMs)) return
+    const { mayTry, isFailing } = this.attempts
+    const wantsListing = isFailing || atMs - this.#triedMs >= LISTING_MS
+    if (this.#isBusy || !mayTry || !(wantsListing || this.#isDue(atMs))) return
+    this.#triedMs = atMs
     this.#isBusy = true
     this.#backUpIfDue((error) => {
       this.#isBusy = false
@@ -268,6 +277,8 @@ export class BackupJob {
     }
     applyRetention(options, (error, removed) => {
       this.#removals.ended(error ?? removed.unreadable?.error ?? null)
+      const endMs = logMs()
+      if (endMs !== null) this.#retention = { atMs: endMs, error: this.#removals.error }
       done()
     })
   }

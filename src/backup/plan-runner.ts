@@ -6,6 +6,7 @@ import { codedError } from '../lib/coded-error.ts'
 import { checkKey } from '../storage/backup/list-backups.ts'
 import type { Callback } from '../storage/disk.ts'
 import { BackupJob, type BackupJobOptions } from './backup-job.ts'
+import type { BackupReport } from './judge-backups.ts'
 import { LeaderDestination } from './leader-destination.ts'
 import { LogArchiveJob } from './log-archive-job.ts'
 import type { LogArchiverOptions } from './log-archiver.ts'
@@ -51,6 +52,7 @@ export class BackupPlanRunner {
   /** When reading its key began; null if that is not in progress. */
   #openedMs: number | null = null
   #isLeading = false
+  #leadsSinceMs = 0
   #isSilent = false
   /** 'running': the node may write although it no longer leads. 'late': the destination did not answer in time. */
   #flush: 'none' | 'running' | 'late' = 'none'
@@ -78,6 +80,7 @@ export class BackupPlanRunner {
     this.#isLeading = atMs !== null
     if (atMs === null) return this.releaseSource()
     if (hasBegun) {
+      this.#leadsSinceMs = atMs
       this.#backups.onLeadership()
       this.#log.onLeadership()
       this.#scrubber.onLeadership()
@@ -135,19 +138,36 @@ export class BackupPlanRunner {
       : Number.POSITIVE_INFINITY
   }
 
-  get metrics(): BackupMetrics {
-    const { isRunning, durationMs, failures, attempts, lastMs } = this.#backups
+  get metrics(): Omit<BackupMetrics, 'lastMs' | 'isFailing'> {
+    const { isRunning, durationMs, failures } = this.#backups
     const { plan } = this.#options
     return {
       everyMs: plan.everyMs,
       isRunning,
-      isFailing: attempts.isFailing,
-      lastMs,
       durationMs,
       failures: failures + this.#log.attempts.failures,
       damaged: this.#isLeading ? this.#scrubber.damaged.size : 0,
       logMs: plan.log ? this.archiver.untilMs : null,
     }
+  }
+
+  get report(): BackupReport {
+    const { plan, logMs, wallTime } = this.#options
+    const { history, isListed, newestMs, hasGap, isRunning, attempts } = this.#backups
+    const { untilMs } = this.archiver
+    const nowMs = this.#isLeading ? logMs() : null
+    const work =
+      nowMs === null
+        ? null
+        : {
+            ...{ hasGap, isRunning, silentMs: this.#silentMs(), damaged: this.#scrubber.damaged.size },
+            ledMs: nowMs - this.#leadsSinceMs,
+            newestMs: isListed ? (newestMs ?? 0) : null,
+            archivedMs: untilMs && wallTime.toLog(untilMs),
+            backupError: attempts.error,
+            archiveError: this.#log.attempts.error,
+          }
+    return { everyMs: plan.everyMs, hasArchive: plan.log, work, history }
   }
 
   #open(done: Callback<LeaderDestination>): void {

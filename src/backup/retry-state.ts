@@ -6,6 +6,8 @@ import type { Logger } from '../lib/logger.ts'
 import { NOT_WANTED } from './leader-destination.ts'
 
 const BACKOFF: Backoff = { initialMs: 5_000, maxMs: 15 * 60_000 }
+/** The error is sent to every node once a second. */
+const ERROR_LENGTH_MAX = 1_000
 
 export interface RetryStateOptions {
   readonly logger: Logger
@@ -28,6 +30,8 @@ export class RetryState {
   /** The code of the last logged failure; null while the task works. */
   #loggedCode: string | null = null
   failures = 0
+  /** The message of the last attempt's error; null while the task works. */
+  error: string | null = null
 
   constructor(options: RetryStateOptions) {
     this.#options = options
@@ -56,6 +60,7 @@ export class RetryState {
   #failed(error: Error): void {
     const { logger, clock, location, maxPauseMs, failed, task } = this.#options
     this.failures++
+    this.error = error.message.slice(0, ERROR_LENGTH_MAX)
     this.#nextMs = clock.monotonicMs() + Math.min(backoffMs(BACKOFF, this.#retries++), maxPauseMs)
     const code = errorCode(error)
     if (code === this.#loggedCode) return
@@ -66,6 +71,7 @@ export class RetryState {
   #succeeded(): void {
     const { logger, location, works, task } = this.#options
     this.restart()
+    this.error = null
     if (this.#loggedCode === null) return
     this.#loggedCode = null
     logger.info(works, { event: `${task}_recovered`, place: location })

@@ -187,6 +187,22 @@ describe('a place that does not work', () => {
     assert.equal(metrics().damaged, 0, 'a new leader begins anew')
   })
 
+  test('is known to every node long before the next backup, and so is its recovery', () => {
+    const fixture = new BackupScheduleFixture({ everyMs: 3_600_000 })
+    const { cluster } = fixture
+    const states = (): string[] =>
+      cluster.machines.map(({ node }) => must(node, 'node').measurements().backupStatus.state)
+    fixture.pass(5_000)
+    assert.deepEqual(states(), ['healthy', 'healthy', 'healthy'])
+    fixture.isRefusing = true
+    fixture.pass(62_000)
+    assert.deepEqual(states(), ['failing', 'failing', 'failing'])
+    fixture.isRefusing = false
+    fixture.pass(15_000)
+    assert.deepEqual(states(), ['healthy', 'healthy', 'healthy'])
+    assert.equal(fixture.ids().length, 1)
+  })
+
   test('is tried again, told once and counted; clients notice nothing', () => {
     const fixture = new BackupScheduleFixture()
     const { cluster } = fixture

@@ -1,24 +1,24 @@
 /**
  * Backup schedule: checks a few times a second whether this node leads and which plan is configured, runs that plan,
- * and keeps the metrics across changes of the plan.
+ * keeps the metrics across changes of the plan, and reports to the other nodes.
  */
 
-import { type BackupMetrics, NO_BACKUPS } from '../api/backup-metrics.ts'
+import { NO_BACKUPS } from '../api/backup-metrics.ts'
 import type { BackupPlan } from '../api/backup-plan.ts'
-import type { BackupApi } from '../api/execute.ts'
-import type { Group } from '../api/group.ts'
+import type { BackupApi, NodeMetrics } from '../api/execute.ts'
 import type { Groups } from '../api/groups.ts'
 import type { ShardTunnels } from '../api/shard-tunnels.ts'
-import type { Clock, Timer } from '../lib/clock.ts'
+import type { Timer } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
 import { errorMeaning } from '../protocol/errors.ts'
-import type { PeerId } from '../protocol/members.ts'
 import { META_GROUP } from '../protocol/shards.ts'
 import type { Callback } from '../storage/disk.ts'
 import type { Log } from '../storage/wal/types.ts'
+import { BackupReports, type BackupReportsOptions } from './backup-reports.ts'
 import { checkRoom, type DataDisk } from './free-space.ts'
+import { NO_REPORT } from './judge-backups.ts'
 import { LogServer } from './log-server.ts'
 import { BackupPlanRunner, FLUSH_MS } from './plan-runner.ts'
 import { RestorePointMarker } from './restore-point-marker.ts'
@@ -32,14 +32,11 @@ const HANGING_MAX = 2
 /** The end of a move waits at most this long for the archive, whose destination may be down. */
 const MOVE_WAIT_MS = 60_000
 
-export interface BackupScheduleOptions extends DataDisk {
+export interface BackupScheduleOptions extends DataDisk, BackupReportsOptions {
   readonly plan: () => BackupPlan | null
   readonly clusterId: string
-  readonly group: Group
   readonly groups: Groups
-  readonly self: PeerId
   readonly tunnels: ShardTunnels
-  readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
   readonly log: Log
@@ -47,6 +44,7 @@ export interface BackupScheduleOptions extends DataDisk {
 }
 
 export class BackupSchedule {
+  readonly reports: BackupReports
   readonly #options: BackupScheduleOptions
   readonly #marker: RestorePointMarker
   /** Null without shards. */
@@ -67,6 +65,7 @@ export class BackupSchedule {
 
   constructor(options: BackupScheduleOptions) {
     this.#options = options
+    this.reports = new BackupReports(options, () => this.#runner?.report ?? NO_REPORT)
     this.#marker = new RestorePointMarker(options.groups, options.clock)
     if (options.groups.shardCount === 0) return
     const server = new LogServer(options)
@@ -81,7 +80,7 @@ export class BackupSchedule {
     const { plan, clock } = this.#options
     const present = plan()
     if (present !== this.#plan) {
-      this.#failures = this.metrics.failures
+      this.#failures += this.#runner?.metrics.failures ?? 0
       this.#runner?.releaseSource()
       this.#former = [...this.#former, ...(this.#runner === null ? [] : [this.#runner])].filter(
         ({ holdsThread }) => holdsThread,
@@ -92,6 +91,7 @@ export class BackupSchedule {
     }
     this.#noteLeader()
     this.#runner?.tick()
+    this.reports.tick()
     if (present?.log === true) this.#marker.tick()
     this.#timer = clock.setTimer(present === null ? IDLE_MS : POLL_MS, this.#poll)
   }
@@ -162,9 +162,12 @@ export class BackupSchedule {
     return [...this.#former, this.#runner].some((runner) => runner?.isHanging === true)
   }
 
-  get metrics(): BackupMetrics {
+  get measurements(): Pick<NodeMetrics, 'backups' | 'backupStatus'> {
     const metrics = this.#runner?.metrics ?? NO_BACKUPS
-    return { ...metrics, failures: this.#failures + metrics.failures }
+    const { status } = this.reports
+    const isFailing = status.problems.some(({ kind }) => kind === 'backup')
+    const failures = this.#failures + metrics.failures
+    return { backups: { ...metrics, failures, isFailing, lastMs: status.lastMs }, backupStatus: status }
   }
 
   #makeRunner(plan: BackupPlan): BackupPlanRunner {

@@ -1,4 +1,5 @@
 /** Response types of the routes under /console (frontends/console/). Both sides compile against them. */
+import type { BackupStatus } from '../protocol/backup-status.ts'
 import type { PlacementReport } from '../protocol/placement-status.ts'
 
 /** The origin at which a browser reaches a member. */
@@ -46,6 +47,8 @@ export interface PollResponse {
   readonly members?: readonly MemberOrigin[]
   /** null for an account that may not run INFO. */
   readonly figures: ConsoleMetrics | null
+  /** null for an account that may run neither INFO nor KVORUM BACKUP. Older versions omit it. */
+  readonly backups?: BackupStatus | null
 }
 
 /** A member as seen by another member. */
@@ -119,14 +122,8 @@ export interface ConsoleMetrics {
   readonly durations: Readonly<Record<Timed, readonly number[]>>
   /** Older versions omit it. */
   readonly slots?: readonly ConsoleSlotMetrics[]
-  /** As in api/backup-metrics.ts. */
-  readonly backups: {
-    readonly everyMs: number
-    readonly isRunning: boolean
-    readonly isFailing: boolean
-    readonly damaged: number
-    readonly logMs: number | null
-  }
+  /** Only a page of an older version reads it, which polls this node during a rolling upgrade. */
+  readonly backups: object
 }
 
 export interface ListedBackup {

@@ -4,7 +4,7 @@
  */
 
 import type { Accounts } from '../api/accounts.ts'
-import { NO_BACKUPS } from '../api/backup-metrics.ts'
+import { NO_SCHEDULE } from '../api/backup-metrics.ts'
 import type { BlockingApi } from '../api/blocking.ts'
 import { awaitShards, type ShardsDone } from '../api/catalog-wait.ts'
 import type {
@@ -370,13 +370,11 @@ export class Node implements Executor {
         .traffic()
         .toReversed()
         .filter(({ info }) => !names.has(info.name) && names.add(info.name))
-        .map(({ info: { name, httpAddress }, rttMs, connections, framesDropped, bytesIn, bytesOut }) => {
-          return { name, httpAddress, rttMs, connections, framesDropped, bytesIn, bytesOut }
-        }),
+        .map(({ info: { name, httpAddress }, ...traffic }) => ({ name, httpAddress, ...traffic })),
       watches: { open: size, historyBytes: history.bytes, oldestRevision: history.oldestRevision },
       slots: slotMetrics(this.group.state),
       spills: this.#services.hosts.meta.temporaryFiles.metrics,
-      backups: this.#schedule?.metrics ?? NO_BACKUPS,
+      ...(this.#schedule?.measurements ?? NO_SCHEDULE),
     }
   }
 
@@ -452,6 +450,7 @@ export class Node implements Executor {
     if (type === FrameType.formation) return this.#bootstrap.receive(from, payload)
     if (type === FrameType.invite) return this.#onInvitation(payload)
     if (type === FrameType.backends) return this.backends.receive(from.peerId, payload)
+    if (type === FrameType.backupReport) return this.#schedule?.reports.receive(from.peerId, payload)
     this.#replicas.onFrame(from, type, group, payload)
   }
 
@@ -564,6 +563,7 @@ export class Node implements Executor {
       groups: this.groups,
       self: this.#resources.self.peerId,
       tunnels: this.tunnels,
+      transport: this.#transport,
       plan: settings.backups,
       random: seams.random.fork('backups'),
       log: this.storage.log,

@@ -43,6 +43,8 @@ export const FrameType = {
   nodeReport: 69,
   /** The only type on a connection for tunnels (tunnel.ts). */
   tunnel: 70,
+  /** What a node reports about its backup schedule (backup/backup-reports.ts). */
+  backupReport: 71,
 } as const
 export type FrameType = (typeof FrameType)[keyof typeof FrameType]
 

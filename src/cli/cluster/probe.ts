@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
 import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
+import type { BackupStatus } from '../../protocol/backup-status.ts'
 import type { PlacementReport } from '../../protocol/placement-status.ts'
 import { HttpExchange, type TextResponse } from '../http-exchange.ts'
 import { type TargetOptions, withConnection } from '../target.ts'
@@ -21,6 +22,8 @@ export interface StatusReport extends Omit<NodeStatus, 'machine' | 'engineLevel'
   readonly groups?: NodeStatus['groups']
   /** Absent without shards. */
   readonly placement?: PlacementReport
+  /** Absent from binaries that only support cluster versions below 19. */
+  readonly backups?: BackupStatus
 }
 
 export interface PeerReport extends Omit<PeerStatus, 'member' | 'lastHeardMs'> {

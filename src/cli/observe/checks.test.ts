@@ -1,6 +1,7 @@
 /**
  * What `doctor` reports for faults that take too long to cause in a test; ../subcommands.process.test.ts has real ones.
  */
+
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,6 +9,7 @@ import { test } from 'node:test'
 import type { GroupStatus } from '../../api/execute.ts'
 import { ReplyError } from '../../client/reply.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { type BackupStatus, UNKNOWN_BACKUPS } from '../../protocol/backup-status.ts'
 import type { StatusReport } from '../cluster/probe.ts'
 import { projectRoot } from '../project-root.ts'
 import { runChecks } from './doctor.ts'
@@ -18,8 +20,6 @@ const NOW = 1_800_000_000
 const SYNCS = 'kvorum_log_sync_duration_seconds'
 const WELL = {
   kvorum_disk_free_bytes: 1e9,
-  kvorum_backup_interval_seconds: 3_600,
-  kvorum_backup_last_success_timestamp_seconds: NOW - 60,
   process_resident_memory_bytes: 1,
   redis_total_system_memory_bytes: 100,
   process_open_fds: 1,
@@ -32,6 +32,8 @@ interface Trouble {
   readonly metrics?: Readonly<Record<string, number>>
   readonly status?: Partial<StatusReport>
   readonly engineLevel?: number
+  /** Applies to all nodes. */
+  readonly backups?: Partial<BackupStatus>
   /** Applies to the only shard on all nodes. */
   readonly shard?: Partial<GroupStatus>
   readonly node?: Partial<NodeDiagnostics>
@@ -77,6 +79,7 @@ function findingsOf(trouble: Trouble) {
       checks: [],
       peers,
       groups: groupsWith(trouble.shard),
+      backups: { ...UNKNOWN_BACKUPS, state: 'healthy', ...trouble.backups },
       ...own.status,
     }
     return {
@@ -109,8 +112,9 @@ test('each trouble is found by its check and no other, with a remedy', () => {
     ['warn shards', { shard: { voters: ['n1', 'n2'] } }],
     ['warn versions', { status: { version: '2' } }],
     ['warn engine level', { engineLevel: ENGINE_LEVEL - 1 }],
-    ['warn backups', { metrics: { kvorum_backup_last_success_timestamp_seconds: NOW - 8_000 } }],
-    ['warn backups', { metrics: { kvorum_backup_log_timestamp_seconds: NOW - 700 } }],
+    ['warn backups', { backups: { state: 'failing', problems: [{ kind: 'overdue', text: 'Overdue' }] } }],
+    ['warn backups', { backups: { state: 'off' } }],
+    ['warn backups', { backups: { state: 'failing', problems: [{ kind: 'archive behind', text: 'Old' }] } }],
     [
       'warn cache',
       {

@@ -1,15 +1,16 @@
 /** Cluster-wide checks of `kvorum doctor`. The thresholds match deploy/prometheus/alerts.yml. */
+
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { Member } from '../../protocol/members.ts'
 import { exitCodeOf, exitCodes } from '../exit.ts'
 import { counted } from '../progress.ts'
 import { shellQuote } from '../shell-quote.ts'
+import { backupCheck } from './backup-check.ts'
 import { cacheCheck } from './cache-check.ts'
 import {
   type CheckResult,
   type DoctorCheck,
   fail,
-  isMeasured,
   LAG_ENTRIES,
   LEADER_CHECKS,
   type NodeDiagnostics,
@@ -22,11 +23,6 @@ import { isMaxClientsError, lagOf, leaderOf, UNKNOWN_ADDRESS } from './observer.
 import { placementCheck, reportedPlacement } from './placement-check.ts'
 import { shardCheck } from './shard-check.ts'
 import { slotCheck } from './slot-check.ts'
-
-const DAY_SECONDS = 86_400
-/** Maximum backup age for a cluster without scheduled backups. */
-const BACKUP_AGE_SECONDS = 2 * DAY_SECONDS
-const LOG_AGE_SECONDS = 600
 
 const members: DoctorCheck = ({ nodes }) => {
   const results = nodes.flatMap((node) => memberProblem(node, nodes) ?? [])
@@ -224,58 +220,12 @@ const level: DoctorCheck = ({ nodes }) => {
   ]
 }
 
-const backups: DoctorCheck = ({ nodes, nowMs }) => {
-  const seen = nodes.filter(isMeasured)
-  const most = (name: string): number =>
-    Math.max(...seen.map(({ metrics }) => metrics.value(`kvorum_backup_${name}`) ?? 0))
-  if (seen.length === 0) return [unchecked('no metrics are available')]
-  const [every, last, log] = [
-    most('interval_seconds'),
-    most('last_success_timestamp_seconds'),
-    most('log_timestamp_seconds'),
-  ]
-  const age = nowMs / 1000 - last
-  const remedy =
-    every > 0
-      ? "Look for the cause in the leader's log. To back up now, run kvorum backup --to DESTINATION"
-      : 'Start every node with --backup-to DESTINATION. To back up now, run kvorum backup --to DESTINATION'
-  if (most('damaged_files') > 0)
-    return [
-      warn('some backup files are damaged', 'Run kvorum backup verify DESTINATION', 'KvorumBackupDamaged'),
-    ]
-  if (last === 0 && seen.length < nodes.length)
-    return [
-      unchecked(
-        `could not check ${namesOf(nodes.filter((node) => !isMeasured(node)))}; the other nodes report no backup`,
-      ),
-    ]
-  const none =
-    every > 0
-      ? 'no node reports a successful backup'
-      : 'no backups are scheduled (this check does not see manual backups)'
-  if (last === 0) return [warn(none, remedy, 'KvorumBackupOld')]
-  if (age > (2 * every || BACKUP_AGE_SECONDS))
-    return [warn(`the newest backup is ${ageText(age)} old`, remedy, 'KvorumBackupOld')]
-  if (log > 0 && nowMs / 1000 - log > LOG_AGE_SECONDS)
-    return [
-      warn(`the log was last archived ${ageText(nowMs / 1000 - log)} ago`, remedy, 'KvorumBackupLogOld'),
-    ]
-  return [pass(`the newest backup is ${ageText(age)} old`)]
-}
-
 function removal(name: string): string {
   return `kvorum node remove ${shellQuote(name)}`
 }
 
 function replacement({ name, peerAddress }: Pick<Member, 'name' | 'peerAddress'>): string {
   return `kvorum node replace ${[name, name, peerAddress].map((word) => shellQuote(word)).join(' ')}`
-}
-
-function ageText(seconds: number): string {
-  if (seconds < 7_200) return counted(Math.max(0, Math.floor(seconds / 60)), 'minute')
-  return seconds < 2 * DAY_SECONDS
-    ? counted(Math.floor(seconds / 3_600), 'hour')
-    : counted(Math.floor(seconds / DAY_SECONDS), 'day')
 }
 
 /** The checks by name, in report order. */
@@ -289,7 +239,7 @@ export const clusterChecks: Readonly<Record<string, DoctorCheck>> = {
   placement: placementCheck,
   versions,
   'engine level': level,
-  backups,
+  backups: backupCheck,
   slots: slotCheck,
   cache: cacheCheck,
 }

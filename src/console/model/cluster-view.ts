@@ -1,5 +1,6 @@
 /** The cluster's state as last polled by this browser, and a health summary of it. */
 
+import { type BackupStatus, problemLine, UNKNOWN_BACKUPS } from '../../protocol/backup-status.ts'
 import type { Rates } from '../cluster/rates.ts'
 import { counted, size } from '../text/format.ts'
 import type { ConsoleCacheMetrics, ConsoleGroupMetrics, ConsoleMetrics, PollResponse } from '../wire.ts'
@@ -37,6 +38,14 @@ export function bestMetrics({ members }: PolledCluster): ConsoleMetrics | null {
   const rank = ({ quorum, role }: ConsoleMetrics): number => 2 * Number(quorum) + Number(role === 'leader')
   const all = members.flatMap(({ figures }) => figures ?? [])
   return all.toSorted((a, b) => rank(b) - rank(a) || b.term - a.term)[0] ?? null
+}
+
+/** The state of backups, as the best-informed member that responds has judged it. */
+export function backupsOf(view: PolledCluster): BackupStatus {
+  const best = bestMetrics(view)
+  const judges = view.members.filter(({ backups }) => backups)
+  const judge = judges.find(({ figures }) => best !== null && figures === best)
+  return (judge ?? judges.find(({ isReady }) => isReady) ?? judges[0])?.backups ?? UNKNOWN_BACKUPS
 }
 
 /** Each Raft group as its best-informed replica knows it, with the largest lag of the members that respond. */
@@ -119,10 +128,15 @@ export function healthOf(view: PolledCluster): HealthSummary {
     )
   }
   const margin = shardMargin(best, up - majority) ?? faultTolerance(up - majority, voters.length)
-  const text = `${best.leader} is the leader and ${standing}. ${margin}`
+  const backups = backupsOf(view)
+  const backedUp = backups.state === 'failing' ? '' : ` ${backups.summary}.`
+  const text = `${best.leader} is the leader and ${standing}. ${margin}${backedUp}`
   const down = best.peers.filter(({ isUp }) => !isUp).map(({ name }) => name)
   if (down.length > 0) return say('warn', `Serving without ${down.join(', ')}`, text)
-  return warnings.length > 0 ? say('warn', 'Needs attention', text) : say('good', 'Healthy', text)
+  if (warnings.length > 0) return say('warn', 'Needs attention', text)
+  return backups.state === 'unknown'
+    ? say('plain', 'Backups unconfirmed', text)
+    : say('good', 'Healthy', text)
 }
 
 /** Why a request to the page's own node has no answer yet; null if nothing is known to be wrong. */
@@ -183,7 +197,7 @@ function healthWithoutMetrics({ own, state }: PolledCluster): HealthSummary {
 }
 
 function warningsOf(view: PolledCluster, best: ConsoleMetrics): string[] {
-  const { peers, backups, slots = [] } = best
+  const { peers, slots = [] } = best
   const { members } = view
   const degraded = shardStandings(best).flatMap(({ name, lost }) => (lost.length > 0 ? name : []))
   const lagging = peers.filter(({ isUp, lag }) => isUp && (lag ?? 0) > LAG_MAX)
@@ -200,7 +214,6 @@ function warningsOf(view: PolledCluster, best: ConsoleMetrics): string[] {
     ...(cacheRows(view).some(({ isFull }) => isFull)
       ? ['Writes of keys fail with OOM, because the keys exceed maxmemory and none can be evicted']
       : []),
-    ...(backups.isFailing ? ["The last backup failed. See the leader's log for the cause"] : []),
-    ...(backups.damaged > 0 ? [`The backups have ${counted(backups.damaged, 'damaged file')}`] : []),
+    ...backupsOf(view).problems.map(problemLine),
   ]
 }

@@ -1,14 +1,16 @@
 /** The Backups page: the backups in the configured destination, and the state of their schedule. */
+import { useEffect, useRef } from 'preact/hooks'
+import { type BackupStatus, problemLine } from '../../protocol/backup-status.ts'
 import { command } from '../cluster/api.ts'
 import { view } from '../cluster/monitor.ts'
 import { session } from '../cluster/session.ts'
-import { bestMetrics } from '../model/cluster-view.ts'
+import { backupsOf } from '../model/cluster-view.ts'
 import { count, counted, dateTime, NONE, size, span } from '../text/format.ts'
 import { useLoad } from '../ui/hooks.ts'
 import { Badge, Card, Empty, PageHead, Problem, Shown, Text, Tiles } from '../ui/parts.tsx'
 import { useObservable } from '../ui/store.ts'
 import { Table, type TableColumn } from '../ui/table.tsx'
-import type { BackupListReply, ConsoleMetrics, ListedBackup } from '../wire.ts'
+import type { BackupListReply, ListedBackup } from '../wire.ts'
 import { NodeChoice } from './node-choice.tsx'
 
 /** Refreshes rarely, because object storage charges per request. */
@@ -24,27 +26,88 @@ const COLUMNS: readonly TableColumn<ListedBackup>[] = [
   { title: 'Size', kind: 'number', cell: ({ bytes }) => size(bytes) },
 ]
 
+const STATES = { healthy: 'Healthy', failing: 'Needs attention', unknown: 'Unconfirmed', off: 'Off' } as const
+
 export function Backups() {
-  const metrics = bestMetrics(useObservable(view))?.backups
+  const now = useObservable(view)
+  const status = backupsOf(now)
   const list = async (): Promise<BackupListReply | null> =>
     JSON.parse(await command('KVORUM', 'BACKUP', 'LIST'))
-  const { own } = view.value
   const listing = useLoad('backups', list, EVERY_MS)
+  // The list must not contradict the state, which is polled far more often.
+  const news = `${status.state} ${status.lastMs}`
+  const listed = useRef(news)
+  useEffect(() => {
+    if (listed.current === news || (listing.value === undefined && listing.error === null)) return
+    listed.current = news
+    listing.reload()
+  }, [news, listing.value, listing.error])
+  const isOff = status.state === 'off'
   return (
     <>
       <PageHead
         title="Backups"
         text={
-          listing.value
-            ? `The leader takes scheduled backups. This is their destination as seen from ${own}.`
-            : ''
+          isOff
+            ? ''
+            : `The leader takes scheduled backups. The list shows their destination as seen from ${now.own}.`
         }
       >
         <NodeChoice />
       </PageHead>
+      {!isOff && now.members.some(({ backups }) => backups !== null) && (
+        <Schedule status={status} keep={listing.value?.keep} />
+      )}
       <Shown of={listing}>
-        {(found) => (found === null ? <Unplanned /> : <Planned listing={found} metrics={metrics} />)}
+        {(found) => {
+          if (found !== null) return <Stored listing={found} />
+          if (isOff) return <Unplanned />
+          return (
+            <div class="card">
+              <Empty title="This node has no backup destination">
+                Select another node to list its backups.
+              </Empty>
+            </div>
+          )
+        }}
       </Shown>
+    </>
+  )
+}
+
+function Schedule({ status, keep }: { status: BackupStatus; keep: number | undefined }) {
+  const { state, summary, problems, nowMs, lastMs, archivedMs, everyMs, isRunning } = status
+  const since = (title: string, atMs: number, note: string) =>
+    atMs === 0 ? ([title, NONE] as const) : ([title, span(nowMs - atMs), note] as const)
+  return (
+    <>
+      <Tiles
+        of={[
+          ['State', STATES[state], isRunning ? 'running' : ''],
+          since('Last success', lastMs, 'ago'),
+          archivedMs === null
+            ? ['Log archive', everyMs === 0 ? NONE : 'Off']
+            : since('Log archive', archivedMs, 'behind'),
+          ['Interval', everyMs === 0 ? NONE : span(everyMs)],
+          keep === undefined
+            ? ['Retention', NONE]
+            : ['Retention', count(keep), keep === 1 ? 'backup' : 'backups'],
+        ]}
+      />
+      {state === 'unknown' && (
+        <p class="notice warn">
+          <Text of={`${summary}.`} />
+        </p>
+      )}
+      {problems.length > 0 && (
+        <ul class="notice bad warnings">
+          {problems.map((problem) => (
+            <li>
+              <Text of={problemLine(problem)} />
+            </li>
+          ))}
+        </ul>
+      )}
     </>
   )
 }
@@ -65,30 +128,9 @@ function Unplanned() {
   )
 }
 
-function Planned({
-  listing,
-  metrics,
-}: {
-  listing: BackupListReply
-  metrics: ConsoleMetrics['backups'] | undefined
-}) {
-  const { place, everyMs, keep, log, backups, unreadable } = listing
-  const newest = backups.find(isOwn)
-  const state =
-    metrics === undefined ? NONE : metrics.isFailing ? 'Failing' : metrics.isRunning ? 'Running' : 'Idle'
-  const logged = metrics?.logMs ? `${span(Date.now() - metrics.logMs)} behind` : 'On'
+function Stored({ listing: { place, backups, unreadable } }: { listing: BackupListReply }) {
   return (
     <>
-      <Tiles
-        of={[
-          newest ? ['Newest', span(Date.now() - newest.madeMs), 'ago'] : ['Newest', NONE],
-          ['Interval', span(everyMs)],
-          ['Retention', count(keep), keep === 1 ? 'backup' : 'backups'],
-          ['Log archive', log ? logged : 'Off'],
-          ['Schedule', state],
-        ]}
-      />
-      {metrics?.isFailing && <Problem error="The last backup failed. See the leader's log for the cause." />}
       {unreadable.length > 0 && (
         <Problem error={`${counted(unreadable.length, 'backup')} cannot be read: ${unreadable.join(', ')}`} />
       )}

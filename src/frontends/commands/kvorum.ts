@@ -19,6 +19,7 @@ import {
 } from '../../protocol/reply.ts'
 import { MOVE_RATE_MIN, REPLICAS_MAX } from '../../protocol/shards.ts'
 import { hostOf } from '../../transport/address.ts'
+import { backupStatusFor } from '../backup-status.ts'
 import type { FrontendContext } from '../context.ts'
 import { blockUntilReply, localCommand, type RedisClient } from '../local-command.ts'
 import { asSeenFrom } from '../replication.ts'
@@ -45,7 +46,8 @@ const status = localCommand('kvorum|status', {
   summary: 'Returns the status of this node and its cluster as JSON.',
   run: (client, _args, frontend) => {
     const placement = frontend.executor.shardMap.report() ?? undefined
-    return textReply(JSON.stringify({ ...statusFor(client, frontend), placement }))
+    const backups = backupStatusFor(frontend, client.principal)
+    return textReply(JSON.stringify({ ...statusFor(client, frontend), placement, backups }))
   },
 })
 

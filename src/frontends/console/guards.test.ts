@@ -1,9 +1,11 @@
 /** Security tests of the web console, without a browser: its public files, its cookie and its tickets. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import type { PollResponse } from '../../console/wire.ts'
 import { FAILURES_MAX } from '../../engine/accounts/commands.ts'
+import { UNKNOWN_BACKUPS } from '../../protocol/backup-status.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { LiveSocket } from '../../testing/clients/live-socket.ts'
 import {
@@ -407,6 +409,30 @@ test('an account has its privileges and no more, as they are at each request', a
   assert.equal(await metrics(), null)
   await node.command('ACL', 'SETUSER', 'ann', '+info')
   assert.equal((await metrics())?.role, 'leader')
+})
+
+test('only an account that may take backups sees why they fail', async (t) => {
+  const node = await ConsoleFixture.open(t)
+  const problems = [{ kind: 'backup', text: 'It failed', cause: 'the secret bucket refused' }] as const
+  node.fixture.executor.backupStatus = { ...UNKNOWN_BACKUPS, state: 'failing', problems }
+  await node.command('ACL', 'SETUSER', 'ann', 'on', '>ann-password', '+kvorum|status')
+  const ann = await node.logIn('ann', 'ann-password')
+  const seenWith = async (rule: string): Promise<string[]> => {
+    await node.command('ACL', 'SETUSER', 'ann', rule)
+    const replies = [
+      node.look(ann.lookTicket),
+      node.post('/v1/command', ['KVORUM', 'STATUS'], { cookie: ann.cookie }),
+    ]
+    return (await Promise.all(replies)).map(
+      (reply) =>
+        JSON.stringify(reply.json())
+          .match(/It failed|secret/g)
+          ?.join() ?? '',
+    )
+  }
+  assert.deepEqual(await seenWith('-info'), ['', 'It failed'])
+  assert.deepEqual(await seenWith('+info'), ['It failed', 'It failed'])
+  assert.deepEqual(await seenWith('+kvorum|backup'), ['It failed,secret', 'It failed,secret'])
 })
 
 test('without a password everybody is root and has no cookie; other sites get nothing all the same', async (t) => {

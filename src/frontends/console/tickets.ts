@@ -1,7 +1,7 @@
 /** Console requests to other members. The cookie does not reach them, so a ticket in the body authenticates. */
 import type { PollResponse } from '../../console/wire.ts'
+import { backupStatusFor, mayRun } from '../backup-status.ts'
 import { peerOf } from '../connection/addresses.ts'
-import { authorizeCommand } from '../gate/authorization.ts'
 import type { HttpCall } from '../http/call.ts'
 import { readinessReport } from '../http/health/readiness.ts'
 import { ProblemError } from '../http/problem.ts'
@@ -21,15 +21,15 @@ export async function pollNode(call: HttpCall): Promise<void> {
   const { socket } = call.request.raw
   const { principal } = await authenticatePoll(call)
   const status = asSeenFrom(socket.localAddress, frontend.executor.status())
-  // Bypass the gate, which would log a denial every second.
-  const info = frontend.commands.find('info')?.spec
-  const mayKnow = info !== undefined && authorizeCommand(principal, info, []) === null
+  const mayKnow = mayRun(frontend, principal, 'info')
+  const seesBackups = mayKnow || mayRun(frontend, principal, 'kvorum|backup')
   const answer: PollResponse = {
     node: status.name,
     clusterId: status.clusterId,
     isReady: readinessReport(frontend).isOk,
     members: memberOrigins(call, status),
     figures: mayKnow ? consoleMetricsOf(frontend, status) : null,
+    backups: seesBackups ? backupStatusFor(frontend, principal) : null,
   }
   sendJson(call, answer)
 }

@@ -8,9 +8,10 @@ import type { ConsoleGroupMetrics, ConsoleMetrics } from '../../console/wire.ts'
 function clusterWith(...replicas: readonly Partial<ConsoleGroupMetrics>[]): PolledCluster {
   const meta = { name: 'meta', leader: 'n1', term: 1, lag: 0 }
   const peers = replicas.map((_, at) => ({ name: `n${at + 1}`, isVoter: true, isUp: true }))
-  const common = { quorum: true, leader: 'n1', term: 1, peers, reasons: [], backups: {} }
+  const common = { quorum: true, leader: 'n1', term: 1, peers, reasons: [] }
   const members = replicas.map((replica) => ({
     figures: { ...common, groups: [meta, { ...meta, name: 'shard1', ...replica }] },
+    backups: { state: 'off', problems: [] },
   }))
   return { members } as unknown as PolledCluster
 }
@@ -51,4 +52,10 @@ test('M24: the health counts a shard that has few replicas, or none on a member 
   }
   assert.match(healthWith('n3'), /One more node failure can stop a shard/)
   assert.match(healthWith(''), /The rows in shard2 are unavailable/)
+})
+
+test('a cluster whose members do not report the state of backups is not called healthy', () => {
+  const cluster = clusterWith({}, {}, {})
+  for (const member of cluster.members) Object.assign(member, { backups: undefined })
+  assert.equal(healthOf(cluster).title, 'Backups unconfirmed')
 })

@@ -40,6 +40,7 @@ import { Histogram } from '../../lib/histogram.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { Scheduler } from '../../lib/scheduler.ts'
 import { NodeServices } from '../../node/node-services.ts'
+import { type BackupStatus, UNKNOWN_BACKUPS } from '../../protocol/backup-status.ts'
 import { type Command, type CommandSpec, decodeCommand } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { LiveService } from '../../query/live/live-service.ts'
@@ -226,6 +227,7 @@ export class FakeExecutor implements Executor {
 
   /** The clock skew that measurements() reports. */
   clockSkewMs = 0
+  backupStatus: BackupStatus = UNKNOWN_BACKUPS
   /** The backup metrics that measurements() reports. */
   backupFigures: BackupMetrics = {
     everyMs: 3_600_000,
@@ -387,6 +389,7 @@ export class FakeExecutor implements Executor {
       jobs: [{ name: 'key_expiry', rowsRead: 0, commands: 0, failures: 0 }],
       watches,
       backups,
+      backupStatus: this.backupStatus,
     }
   }
 

@@ -48,6 +48,8 @@ export class BackupScheduleFixture {
   readonly #seen = new Map<string, number>()
   /** Reading the destination's key file hangs. */
   isKeyFileHanging = false
+  /** Listing the destination fails. */
+  isRefusing = false
 
   constructor({
     isOwn = false,
@@ -65,6 +67,9 @@ export class BackupScheduleFixture {
       this.#shared ??= new SimDisk(process.world, 'shared')
       const disk = isOwn ? own : this.#shared.mount(process)
       const target = directoryTarget({ disk, folder: FOLDER, ...rest })
+      const list = target.list.bind(target)
+      target.list = (prefix, done) =>
+        this.isRefusing ? process.defer(() => done(new Error('refused'), [])) : list(prefix, done)
       const open: BackupPlan['open'] = (done) =>
         process.defer(() => {
           if (postponed !== null) postponed.push(() => open(done))

@@ -1,4 +1,4 @@
-/** Metrics of the leader's scheduled backups. A node that was never leader has seen none. */
+/** Metrics of the leader's scheduled backups. Only the time of the last success is known to the other nodes too. */
 import { counter, gauge, type MetricFamily } from './family.ts'
 
 export const backupFamilies: readonly MetricFamily[] = [
