@@ -1,6 +1,7 @@
 /** Table definitions, read from PostgreSQL's catalogs, which show each account only what it may read. */
 
-export const MAIN_DATABASE = 'kvorum'
+/** The default database, under the name that connection strings and psql use. */
+export const MAIN_DATABASE = 'postgres'
 export const VERSION_COLUMN = '_seq'
 
 /** A value in PostgreSQL's text form, or null for NULL. */

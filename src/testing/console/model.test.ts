@@ -24,7 +24,7 @@ async function open(setup: string, table = 't') {
   const run = runAs(ROOT)
   const sql = (text: string) => run({ sql: text, params: [] })
   await sql(setup)
-  const relation = must(await readRelation(run, 'kvorum', { schema: 'public', table }), table)
+  const relation = must(await readRelation(run, 'postgres', { schema: 'public', table }), table)
   const page = async (params = {}) => (await readPage(run, relation, rowQueryOf(params))).rows
   const cells = async (params = {}) => (await page(params)).map((row) => row.cells)
   const first = async () => must((await page())[0], 'row')
@@ -33,7 +33,7 @@ async function open(setup: string, table = 't') {
 
 test('the structure of a relation has its triggers, functions and types', async () => {
   const { run, relation: view } = await open(`${FIXTURE_CODE}; CREATE VIEW t AS SELECT code.ranking() AS r`)
-  const table = must(await readRelation(run, 'kvorum', { schema: 'code', table: 'tasks' }), 'table')
+  const table = must(await readRelation(run, 'postgres', { schema: 'code', table: 'tasks' }), 'table')
   assert.deepEqual(
     table.triggers.map(({ name, isEnabled }) => `${name} ${isEnabled}`),
     ['noted true', 'paused false'],
@@ -62,7 +62,7 @@ test('partitioned tables and materialized views are listed, with their structure
     CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1); CREATE TABLE t2 PARTITION OF t DEFAULT;
     INSERT INTO t VALUES (1, 'a'), (2, 'a'); CREATE MATERIALIZED VIEW m AS TABLE t`)
   const read = async (table: string) =>
-    must(await readRelation(run, 'kvorum', { schema: 'public', table }), table)
+    must(await readRelation(run, 'postgres', { schema: 'public', table }), table)
   assert.deepEqual(
     (await readRelations(run)).map(({ table }) => table),
     ['m', 't', 't1', 't2'],
@@ -201,7 +201,7 @@ describe('the rows of a table', () => {
       CREATE STREAM TABLE s (a INT) WITH (TTL_SECONDS = 60)`)
     const hers = runAs(await node.principalOf('ann'))
     const about = async (runner: RunText, table: string) => {
-      const found = await readRelation(runner, 'kvorum', { schema: 'public', table })
+      const found = await readRelation(runner, 'postgres', { schema: 'public', table })
       return found && `${found.kind} ${canDelete(found) ? 'rw' : 'ro'}`
     }
     const ofRoot = await Promise.all(['v', 'hides', 'u', 's'].map((table) => about(run, table)))

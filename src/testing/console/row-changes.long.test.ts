@@ -24,7 +24,7 @@ async function open(setup: string) {
   const sql = (text: string) => textRunnerOn(node, ROOT)({ sql: text, params: [] })
   for (const text of ["CREATE ROLE ann LOGIN PASSWORD 'a long password'", TABLE, setup]) await sql(text)
   const run = textRunnerOn(node, await node.principalOf('ann'))
-  const whole = must(await readRelation(run, 'kvorum', { schema: 'public', table: 't' }), 'table')
+  const whole = must(await readRelation(run, 'postgres', { schema: 'public', table: 't' }), 'table')
   const relation = readablePart(whole)
   const rows = async () => (await readPage(run, relation, rowQueryOf({}))).rows
   return { sql, run, whole, relation, rows, first: async () => must((await rows())[0], 'row') }

@@ -118,8 +118,8 @@ describe('the page of tables', { skip: skipWithoutBrowser }, () => {
     await field('Database').selectOption('shop')
     await sees('No tables')
     assert.deepEqual([await open('SQL'), await open('Tables'), await open('SQL')], ['shop', 'shop', 'shop'])
-    await field('Database').selectOption('kvorum')
-    assert.equal(await open('Tables'), 'kvorum')
+    await field('Database').selectOption('postgres')
+    assert.equal(await open('Tables'), 'postgres')
   })
 
   test('the overview shows how to connect', async () => {
