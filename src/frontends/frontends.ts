@@ -50,8 +50,9 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
   const sockets = new Set<Socket>()
   frontend.sockets = sockets
   await frontend.clientLimit.refresh(sockets)
-  const http = new HttpFrontend(frontend)
   const tls = options.tls ?? NO_TLS
+  const postgres = new PostgresListener(frontend, sockets, tls.postgres)
+  const http = new HttpFrontend(frontend, (login) => postgres.adopt(login))
   const redisTls = config.onePort ? tls.http : tls.redis
   const serving = (scope: HttpScope): PortService => ({
     commands: frontend.commands,
@@ -59,7 +60,6 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
   })
   const web = new Listener(frontend, serving('all'), sockets, tls.http)
   const redis = config.onePort ? web : new Listener(frontend, serving('health'), sockets, tls.redis)
-  const postgres = new PostgresListener(frontend, sockets, tls.postgres)
   const listeners = [...new Set([redis, web, postgres])]
   try {
     if (!config.onePort) frontend.redisPort = await listenOrMove(redis, 'redisPort', options)

@@ -13,6 +13,9 @@ const CARRIED_CHARACTERS = 4_000_000
 /** How long after the last key or click the page counts as unused. */
 const QUIET_MS = 3_000
 
+/** Each tells whether a reload would interrupt work that outlasts its page. */
+export const reloadBlockers = new Set<() => boolean>()
+
 let inputAtMs = 0
 for (const type of ['keydown', 'pointerdown']) addEventListener(type, () => (inputAtMs = Date.now()), true)
 
@@ -43,6 +46,7 @@ export function reloadForMembers(): void {
 /** Whether a reload would neither lose nor interrupt anything. Without a ticket, the drafts are not carried. */
 export function mayReload(): boolean {
   const isInUse = document.querySelector('dialog[open]') !== null || Date.now() - inputAtMs < QUIET_MS
+  if ([...reloadBlockers].some((isBlocking) => isBlocking())) return false
   return !isInUse && !isUnsettled() && (drafts.size === 0 || Boolean(session.value?.handoverTicket))
 }
 

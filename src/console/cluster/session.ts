@@ -1,6 +1,6 @@
 /** The login session. It is a cookie that this code cannot read; its tickets are kept only in memory. */
 import { networkError, refusalOf } from '../../client/link/error.ts'
-import { drafts } from '../ui/drafts.ts'
+import { claimDrafts, dropKeptDrafts } from '../ui/drafts.ts'
 import { Observable } from '../ui/store.ts'
 import type { ConsoleSession } from '../wire.ts'
 import { boot, memberOrigins } from './boot.ts'
@@ -15,7 +15,6 @@ export const session = new Observable<ConsoleSession | null | undefined>(undefin
 export const sessionError = new Observable<unknown>(null)
 
 let ticketsAtMs = 0
-let lastUser: string | null = null
 
 /** Uses the wall clock, which keeps running while the machine sleeps. */
 export function ticketAgeMs(): number {
@@ -54,13 +53,13 @@ export async function logOut(): Promise<void> {
   await Promise.allSettled(
     memberOrigins.map(({ origin }) => fetch(`${origin}/console/leave`, { ...init, signal })),
   )
+  dropKeptDrafts()
   history.replaceState(null, '', '/console')
   location.reload()
 }
 
 function setSession(next: ConsoleSession | null): void {
-  if (next !== null && lastUser !== null && next.user !== lastUser) drafts.clear()
-  lastUser = next?.user ?? lastUser
+  if (next !== null) claimDrafts(next.user)
   ticketsAtMs = Date.now()
   sessionError.set(null)
   session.set(next)

@@ -4,15 +4,14 @@ import { KvorumError } from '../../client/link/error.ts'
 import { type ColumnJson, columnsOf, parseRows } from '../../client/sql/cells.ts'
 import { contextOf, type StatementOptions } from '../../client/sql/options.ts'
 import { needsKey } from '../../client/sql/query.ts'
-import { type Json, writeJson } from '../../lib/exact-json.ts'
 import { asConsoleQuery } from '../../protocol/console-queries.ts'
 import type { BoundSql, CellValue, RunText } from '../model/catalog.ts'
 import type { ResultSet } from '../model/result-file.ts'
-import { onlyReads, statementsOf } from '../text/statements.ts'
+import { onlyReads } from '../text/statements.ts'
 import { linkTo, trackChange } from './api.ts'
 
 /** Matches the nodes' default request timeout. */
-const TIMEOUT_MS = 60_000
+export const TIMEOUT_MS = 60_000
 
 export interface ConsoleSqlResult extends ResultSet {
   readonly message: string
@@ -20,13 +19,9 @@ export interface ConsoleSqlResult extends ResultSet {
 
 export interface ConsoleSqlResponse {
   readonly results: readonly ConsoleSqlResult[]
-  readonly tookMs: number
-  /** One of the statements was an EXPLAIN. */
-  readonly hasPlan: boolean
 }
 
 interface AnswerJson {
-  readonly took: Json
   readonly results: readonly (Partial<ConsoleSqlResult> & { readonly schema?: readonly ColumnJson[] })[]
 }
 
@@ -55,10 +50,8 @@ export async function runSql(
   const write = (): Promise<AnswerJson> => trackChange(() => ask('once'))
   const writeIfAsked = (error: unknown): Promise<AnswerJson> =>
     error instanceof KvorumError && needsKey(error.details) ? write() : Promise.reject(error)
-  const { took, results } = await (onlyReads(sql) ? ask('read').catch(writeIfAsked) : write())
+  const { results } = await (onlyReads(sql) ? ask('read').catch(writeIfAsked) : write())
   return {
-    tookMs: Number(writeJson(took)),
-    hasPlan: statementsOf(sql).some(([keyword]) => keyword === 'explain'),
     results: results.map(({ schema = [], rows = [], message = '' }) => ({
       columns: columnsOf(schema),
       rows,

@@ -12,6 +12,7 @@ import { cellText } from './cell-text.ts'
 
 /** The types besides numbers that a spreadsheet has too. */
 const OTHER_VALUES: ReadonlySet<string> = new Set(['Boolean', 'Date', 'Time', 'Timestamp', 'DateTime'])
+const TEXT_OF_TIME = /^(date|time|timestamp)( with(out)? time zone)?$/
 
 export interface ResultSet {
   readonly columns: readonly Column[]
@@ -49,7 +50,12 @@ function csvFile(result: ResultSet): ResultFile {
 
 function spreadsheetFile(result: ResultSet): ResultFile {
   const { columns } = result
-  const isValue = columns.map((column) => isNumberType(typeNameOf(column)) || OTHER_VALUES.has(column.type))
+  const isValue = columns.map(
+    (column) =>
+      isNumberType(typeNameOf(column)) ||
+      OTHER_VALUES.has(column.type) ||
+      TEXT_OF_TIME.test(typeNameOf(column)),
+  )
   const header = spreadsheetHeader(
     columns.map(({ name }) => name),
     ',',

@@ -1,22 +1,10 @@
-/**
- * Lightweight SQL analysis for the console: where statements end, which are read-only, and which are destructive. It
- * only guards against accidents; the node does the authorization.
- */
+/** SQL as text: quoting, and the removal of passwords and comments, which must also work on half-written SQL. */
 
 const TEXT = /e'(?:\\.|''|[^'\\])*'?|n?'[^']*(?:''[^']*)*'?|(\$(?!\d)[\w\x80-\uffff]*\$).*?(?:\1|$)/s
 const NAME = /"[^"]*(?:""[^"]*)*"?|[a-z_\x80-\uffff][\w$\x80-\uffff]*/
 const TOKEN = new RegExp(`--[^\\n\\r]*|/\\*|${TEXT.source}|${NAME.source}|\\S`, 'gis')
-/** Matches one or more names in tokens joined by spaces. */
-const NAMES = '(\\S+(?: \\. \\S+)?(?: , \\S+(?: \\. \\S+)?)*)'
-/** Matches the prefixes that may precede a statement that is executed. */
-const FRAME = '^(?:explain .*?|execute as .*?\\( )?'
-const DESTRUCTIVE_PATTERNS = [
-  `^drop (?:(?:user |shared |stream )?table|\\S+) (?:concurrently )?(?:if exists )?${NAMES}`,
-  `^truncate (?:table )?(?:only )?${NAMES}`,
-  `${FRAME}delete from (?:only )?${NAMES}`,
-  `${FRAME}(?<!\\bdo )update (?:only )?${NAMES}(?!.* where )`,
-  ` drop (?<=^alter .*)(?!default\\b|not null)(?:column |constraint )?(?:if exists )?(\\S+)`,
-].map((source) => new RegExp(source, 'g'))
+/** Matches the SQL that may have a secret in any of its literals, such as a hash's input or a URL with a login. */
+const MENTIONS_SECRET = /passw|pwd|secret|credential|crypt|token|identified|:\/\/[^\s/@]*@/i
 /** Reserved words, which are identifiers only if quoted. */
 const RESERVED = new RegExp(
   '^(all|analy[sz]e|and|any|array|as|asc|a?symmetric|authorization|binary|both|case|cast|check|collat(e|ion)|' +
@@ -53,47 +41,15 @@ function commentEnd(sql: string, from: number): number {
   return sql.length
 }
 
-/** Splits SQL into statements, each a list of tokens. Unquoted tokens are lowercased. */
-export function statementsOf(sql: string): string[][] {
-  const statements: string[][] = [[]]
-  for (const { text } of tokensOf(sql)) {
-    if (text === ';') statements.push([])
-    else statements.at(-1)?.push(isQuoted(text) ? text : text.toLowerCase())
-  }
-  return statements.filter((words) => words.length > 0)
-}
-
 function isQuoted(word: string): boolean {
   return /^[en]?'|^["$]/i.test(word)
 }
 
-function isRead(words: readonly string[]): boolean {
-  const first = words.find((word) => word !== '(') ?? ''
-  if (first === 'with') return !words.some((word) => /^(insert|update|delete|merge)$/.test(word))
-  return /^(select|values|table|show|describe|desc|use)$/.test(first) || isPlan(words)
-}
-
-/** With ANALYZE the statement runs. */
-function isPlan(words: readonly string[]): boolean {
-  return words[0] === 'explain' && !words.some((word) => /^"?analy[sz]e"?$/i.test(word))
-}
-
+/** For one statement that the console has written. */
 export function onlyReads(sql: string): boolean {
-  return statementsOf(sql).every(isRead)
-}
-
-/** Returns the names of the objects that the SQL drops, truncates, deletes from, or updates without WHERE. */
-export function destroyedBy(sql: string): string[] {
-  return [...new Set(statementsOf(sql).flatMap((words) => (isPlan(words) ? [] : destroyedByOne(words))))]
-}
-
-function destroyedByOne(words: readonly string[]): string[] {
-  // Quoted tokens are replaced by their index, so that nothing in them is mistaken for a keyword.
-  const outline = words.map((word, at) => (isQuoted(word) ? `'${at}` : word)).join(' ')
-  const unquoted = (_all: string, at: string): string => (words[Number(at)] ?? '').slice(1, -1)
-  return DESTRUCTIVE_PATTERNS.flatMap((pattern) => [...outline.matchAll(pattern)])
-    .flatMap(([, names = '']) => names.split(' , '))
-    .map((name) => name.replace(' . ', '.').replace(/'(\d+)/g, unquoted))
+  const words = tokensOf(sql).map(({ text }) => text.toLowerCase())
+  if (words[0] === 'with') return !words.some((word) => /^(insert|update|delete|merge)$/.test(word))
+  return /^(select|show|describe)$/.test(words[0] ?? '')
 }
 
 /** The redacted text is invalid SQL, so it cannot set a different password by accident. */
@@ -104,6 +60,25 @@ export function withoutPasswords(sql: string): string {
   return tokensOf(sql)
     .filter(isSecret)
     .reduceRight((rest, { text, at }) => `${rest.slice(0, at)}…${rest.slice(at + text.length)}`, sql)
+}
+
+/** For storage, which outlasts the page: a statement that mentions a secret loses all its literals and comments. */
+export function withoutSecrets(sql: string): string {
+  if (!MENTIONS_SECRET.test(sql)) return sql
+  const ends = tokensOf(sql).flatMap(({ text, at }) => (text === ';' ? [at] : []))
+  const statements = [0, ...ends].map((start, at) => sql.slice(start, ends[at]))
+  return statements.map((text) => (MENTIONS_SECRET.test(text) ? withoutLiterals(text) : text)).join('')
+}
+
+function withoutLiterals(statement: string): string {
+  let end = 0
+  const parts = [...tokensOf(statement), { text: '', at: statement.length }].map(({ text, at }) => {
+    const gap = statement.slice(end, at).replace(/\S(?:.*\S)?/s, '/* … */')
+    end = at + text.length
+    return gap + (isQuoted(text) && !text.startsWith('"') ? '…' : text)
+  })
+  // A password in other quotes or in none is a syntax error, but still a secret.
+  return parts.join('').replace(/(\b(?:user|role)\s.*?\bpassword\s+)(?!…|null\b|from\b)\S.*/is, '$1…')
 }
 
 /** Strips comments, because a live query is sent in a URL. */

@@ -6,7 +6,7 @@ import { displayText, ESCAPES } from '../text/bytes.ts'
 import { type Loaded, useOutage } from './hooks.ts'
 
 const SHOWN_CHARACTERS = 2_000
-const OUTCOMES = {
+export const OUTCOMES = {
   none: '',
   unknown: 'The change may or may not have been applied, so check before you retry.',
   applied: 'The change was applied despite the error.',

@@ -10,6 +10,7 @@ import { topicRoutes } from '../compat/kalam/topics.ts'
 import { kvStoreRoutes } from '../compat/kv-store/routes.ts'
 import { vikRoutes } from '../compat/vik/routes.ts'
 import { clusterStatusRoutes } from '../compat/vik/status.ts'
+import { outlineRoute } from '../console/outline.ts'
 import { consoleRoutes } from '../console/routes.ts'
 import type { FrontendContext } from '../context.ts'
 import type { MultiplexedRoutes } from '../multiplex/routes.ts'
@@ -43,6 +44,7 @@ export const routePlugins: readonly RoutePlugin[] = [
   vikRoutes,
   clusterStatusRoutes,
   consoleRoutes,
+  outlineRoute,
 ]
 
 /**

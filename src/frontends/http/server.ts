@@ -2,6 +2,7 @@
  * The HTTP frontend: runs fastify over sockets that the listeners pass in, so that one port can serve RESP and HTTP. It
  * checks every request before its route runs (R18, R19), and enforces header, body and time limits (R20).
  */
+
 import { createServer, IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -14,6 +15,7 @@ import { refuseConnection } from '../connection/lingering-close.ts'
 import type { FrontendContext } from '../context.ts'
 import type { HttpScope } from '../listener.ts'
 import { MultiplexedRoutes } from '../multiplex/routes.ts'
+import type { LoggedIn } from '../postgres/startup.ts'
 import type { RequestRejection } from '../security/auth-failures.ts'
 import type { Identity } from '../security/identity.ts'
 import { isWebSocketUpgrade, socketConfig } from '../websocket/route.ts'
@@ -101,7 +103,8 @@ export class HttpFrontend {
   /** Connections accepted before the routes were ready. */
   #early: (() => void)[] = []
 
-  constructor(frontend: FrontendContext) {
+  /** `servePostgres` takes over the connections of the console's SQL editor. */
+  constructor(frontend: FrontendContext, servePostgres: (login: LoggedIn) => void) {
     this.#frontend = frontend
     const { config } = frontend
     this.#cors = new Cors(config.corsOrigins)
@@ -109,12 +112,10 @@ export class HttpFrontend {
     // A body may wait for half of the request timeout, which leaves the other half for receiving it.
     this.#bodies = new BodyBudget(frontend.clock, 3 * config.httpHeadersMs, frontend.gate.budget)
     this.#calls = new HttpCalls(frontend)
-    this.#sockets = new WebSockets({
-      calls: this.#calls,
-      routes: this.#multiplexed,
-      guard: this.#guard,
-      bodies: this.#bodies,
-    })
+    this.#sockets = new WebSockets(
+      { calls: this.#calls, routes: this.#multiplexed, guard: this.#guard, bodies: this.#bodies },
+      servePostgres,
+    )
     const headersTimeout = config.httpHeadersMs
     const connectionsCheckingInterval = Math.min(CHECK_MS, headersTimeout)
     this.#server = createServer(

@@ -50,6 +50,17 @@ export class PostgresListener {
     return listenOn(this.#server, this.#frontend, host, port)
   }
 
+  /** Serves a client that has logged in, here or on the node of its shard. `socket` is the one below its TLS. */
+  adopt(login: LoggedIn, socket: Socket = login.socket): void {
+    this.#starting.add(socket)
+    openLoginTunnel(this.#frontend, login, (tunnel, isFull = false) => {
+      this.#starting.delete(socket)
+      if (socket.destroyed || login.socket.destroyed) tunnel?.destroy()
+      else if (tunnel === null) this.#serve(login, isFull)
+      else this.#proxy(login, tunnel)
+    })
+  }
+
   stopAccepting(): void {
     this.#server.close()
   }
@@ -86,14 +97,7 @@ export class PostgresListener {
       this.#overLimit.delete(oldest)
       oldest.destroy()
     }
-    void new Startup(this.#frontend, socket, this.#tls).run(isOverLimit, (login) =>
-      openLoginTunnel(this.#frontend, login, (tunnel, isFull = false) => {
-        this.#starting.delete(socket)
-        if (socket.destroyed || login.socket.destroyed) tunnel?.destroy()
-        else if (tunnel === null) this.#serve(login, isFull)
-        else this.#proxy(login, tunnel)
-      }),
-    )
+    void new Startup(this.#frontend, socket, this.#tls).run(isOverLimit, (login) => this.adopt(login, socket))
   }
 
   #proxy(login: LoggedIn, tunnel: Tunnel): void {

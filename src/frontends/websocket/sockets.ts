@@ -1,12 +1,15 @@
 /**
- * The WebSocket frontend: /v1/ws for watches and for live queries in KalamDB's protocol, and /v1/calls for multiplexed
- * calls. The `ws` package handles framing, and is loaded with the first connection.
+ * The WebSocket frontend: /v1/ws for watches and for live queries in KalamDB's protocol, /v1/calls for multiplexed
+ * calls, and /console/sql for the console. The `ws` package handles framing, and is loaded with the first connection.
  */
+
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { WebSocketServer } from 'ws'
 import { limits } from '../../protocol/limits.ts'
 import { MULTIPLEX_PATH } from '../../protocol/multiplex.ts'
+import { EDITOR_SESSION_PATH } from '../../protocol/sql-editor.ts'
+import { EditorSocket } from '../console/editor-socket.ts'
 import type { FrontendContext } from '../context.ts'
 import type { HttpClient } from '../http/http-client.ts'
 import { ConnectionSessions } from '../http/sessions.ts'
@@ -15,6 +18,7 @@ import {
   type MultiplexServices,
   type UpgradedSocket,
 } from '../multiplex/connection.ts'
+import type { LoggedIn } from '../postgres/startup.ts'
 import { SocketConnection } from './connection.ts'
 import { upgradeAuthorization } from './requests.ts'
 import { pathOf } from './route.ts'
@@ -33,6 +37,7 @@ const OPTIONS = {
 export class WebSockets {
   readonly #frontend: FrontendContext
   readonly #services: MultiplexServices
+  readonly #servePostgres: (login: LoggedIn) => void
   readonly #multiplexed = new Set<MultiplexedConnection>()
   readonly #sessions: ConnectionSessions
   readonly #open = new Set<SocketConnection>()
@@ -40,9 +45,10 @@ export class WebSockets {
   readonly #unauthenticated = new Set<SocketConnection | MultiplexedConnection>()
   #server: Promise<WebSocketServer> | null = null
 
-  constructor(services: MultiplexServices) {
+  constructor(services: MultiplexServices, servePostgres: (login: LoggedIn) => void) {
     const { frontend } = services.calls
     this.#services = services
+    this.#servePostgres = servePostgres
     this.#frontend = frontend
     this.#sessions = new ConnectionSessions(frontend.executor)
     frontend.closeHooks.push(() => this.#finish())
@@ -56,6 +62,7 @@ export class WebSockets {
       server.handleUpgrade(request, socket, head, (webSocket) => {
         const parts = { webSocket, socket, client, authorization: upgradeAuthorization(request.headers) }
         if (pathOf(request) === MULTIPLEX_PATH) this.#multiplex(parts)
+        else if (pathOf(request) === EDITOR_SESSION_PATH) this.#edit(request, parts)
         else this.#subscribe(parts)
         // The socket may have been paused while earlier pipelined requests were answered.
         socket.resume()
@@ -74,6 +81,15 @@ export class WebSockets {
       this.#unauthenticated.delete(connection)
     })
     if (this.#frontend.isClosing) connection.finish()
+  }
+
+  #edit(request: IncomingMessage, { webSocket, client }: UpgradedSocket): void {
+    new EditorSocket(this.#frontend, request, webSocket).logIn((login) => {
+      if (this.#frontend.isClosing) return void login.socket.destroy()
+      // From here on it is listed and counted as a PostgreSQL client.
+      this.#frontend.clients.delete(client)
+      this.#servePostgres(login)
+    })
   }
 
   #subscribe({ webSocket, socket, client, authorization }: UpgradedSocket): void {

@@ -9,7 +9,7 @@ import { SqlTokens } from './lexer.ts'
 import { CacheAdmission, DATA_KINDS, ParseCache, type ParsedShape, statementOf } from './parse-cache.ts'
 import type { QuerySyntax } from './query-syntax.ts'
 import { grammar, parseStatement } from './statements.ts'
-import type { ParsedStatement } from './syntax.ts'
+import type { ParsedStatement, StatementSyntax } from './syntax.ts'
 import { TokenReader } from './token-reader.ts'
 
 /** Begins the cache key of stored text, whose tree must not let a request pass the limits. No valid text begins so. */
@@ -53,6 +53,19 @@ export function parseCounted(
 } {
   const statements = parse(text, dialect)
   return { statements, tokens: tokens.count }
+}
+
+/** Like parse(), with the offsets of each statement in the text. It bypasses the cache. */
+export function parseLocated(
+  text: string,
+  dialect: Dialect,
+): { readonly statement: StatementSyntax; readonly start: number; readonly end: number }[] {
+  tokens.read(text, dialect)
+  return read(dialect, false).map(({ statement, first, last }) => ({
+    statement,
+    start: tokens.starts[first] as number,
+    end: tokens.ends[last] as number,
+  }))
 }
 
 /** Parses the stored text of a view. */

@@ -21,6 +21,8 @@ const DESTROYERS = {
   "UPDATE shop.items SET conflict = ' where ' -- WHERE id = 1": 'shop.items',
   "EXPLAIN ANALYZE DELETE FROM a; EXECUTE AS USER 'ann' (UPDATE b SET c = 1)": 'a b',
   'ALTER TABLE t ALTER a DROP DEFAULT, DROP COLUMN b; DROP USER IF EXISTS ann': 'b ann',
+  'WITH gone AS (DELETE FROM a RETURNING *) UPDATE b SET c = (SELECT 1 WHERE true)': 'b a',
+  'PREPARE p AS DELETE FROM a; EXECUTE p': 'a',
 }
 /** A completion list ignores keys just after it opens. */
 const DEAF_MS = 100
@@ -46,6 +48,7 @@ const editor = () => page.getByRole('textbox', { name: 'SQL' })
 const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
 const sees = (text: string | RegExp) => page.getByText(text).first().waitFor()
 const cells = () => page.locator('td').allTextContents()
+const titles = () => page.locator('.sql > .stack h2').allTextContents()
 const alert = async () => String(await page.locator('.sql [role=alert]').textContent())
 
 async function write(sql: string): Promise<void> {
@@ -161,19 +164,24 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
   test('a failure tells what has become of the statements before it', async () => {
     const twice = 'INSERT INTO shop."order" VALUES (500); INSERT INTO shop."order" VALUES (1)'
     await give(`BEGIN; ${twice}; COMMIT`)
-    assert.match(await alert(), /Statement 3 failed/)
-    assert.doesNotMatch(await alert(), /committed/)
+    await sees('1 statement did not run')
+    assert.deepEqual(await titles(), ['BEGIN', 'INSERT 0 1', 'Error'])
+    await press('Roll back')
+    await page.getByRole('heading', { name: 'ROLLBACK' }).waitFor()
     assert.deepEqual(await ask('SELECT id FROM shop."order" WHERE id = 500'), [])
     await give(twice)
-    await sees('Changes made before the error have been committed')
+    assert.match(await alert(), /duplicate key/)
+    assert.deepEqual(await titles(), ['INSERT 0 1', 'Error'])
     assert.deepEqual(await ask('SELECT id FROM shop."order" WHERE id = 500'), [[500]])
   })
 
   test('a write that is stopped before its answer may have taken effect', async () => {
+    await give('UPDATE shop."order" SET note = pg_sleep(600)::text WHERE id = 500')
+    await sees('Running…')
     cluster.node(0).signal('SIGSTOP')
     try {
-      await give('UPDATE shop."order" SET note = \'late\' WHERE id = 500')
       await press('Stop')
+      await press('Disconnect')
       await sees('The change may or may not have been applied')
     } finally {
       cluster.node(0).signal('SIGCONT')
@@ -203,7 +211,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await give("CREATE USER bob WITH PASSWORD 'hush hush'", 'Live')
     await sees('Live works only with a SELECT')
     await press('Run')
-    await sees("User 'bob' created")
+    await page.getByRole('heading', { name: 'CREATE ROLE' }).waitFor()
     assert.deepEqual(await ask('SELECT 1', 'bob:hush hush'), [[1]])
     await visit.go('accounts')
     await sees('CREATE_USER')
@@ -224,11 +232,11 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
       await page.getByRole('dialog').waitFor({ state: 'detached' })
     }
     await give(`SELECT 'DROP TABLE a' AS "truncate"; UPDATE shop.items SET plan = 'x' WHERE id = 1`)
-    await sees('Updated 1 row')
+    await sees('UPDATE 1')
     assert.deepEqual(await ask('SELECT count(*) FROM shop.items'), [['2']])
     await give('delete from shop.items')
     await submit({ Name: 'shop.items' })
-    await sees('Deleted 2 row')
+    await sees('DELETE 2')
     assert.deepEqual(await ask('SELECT count(*) FROM shop.items'), [['0']])
   })
 
@@ -280,11 +288,11 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await give('CREATE USER TABLE own (id INT PRIMARY KEY); INSERT INTO own VALUES (7); SELECT id FROM own')
     await page.getByRole('cell', { name: '7' }).waitFor()
     await give('INSERT INTO own VALUES (8); SELECT * FROM system.users')
-    assert.match(await alert(), /Insufficient privileges/)
+    assert.match(await alert(), /permission denied to access system table/)
     assert.doesNotMatch(await alert(), /committed|may or may not/)
     await visit.screenshot('user')
     await give('SELECT 1; SELECT * FROM shop.items')
-    await sees('Requested table is not available')
+    await sees('permission denied, or the relation does not exist')
     assert.doesNotMatch(await alert(), /committed/)
     await visit.go('accounts')
     await sees('This account does not have permission')

@@ -1,5 +1,4 @@
 /** Error positions: maps a position in the SQL that was sent to a position in the editor. */
-import { KvorumError } from '../../../client/link/error.ts'
 
 /** The text to run, and the editor's text before it. */
 export interface SelectedSql {
@@ -7,19 +6,17 @@ export interface SelectedSql {
   readonly text: string
 }
 
-/** `sql` ends with the selected text. Returns the error and its editor offset, or null if it has none. */
-export function locateError(
-  error: unknown,
-  sql: string,
-  { before, text }: SelectedSql,
-): [unknown, number | null] {
-  if (!(error instanceof KvorumError) || error.details.line === undefined) return [error, null]
-  const { line, column } = error.details as { line: number; column: number }
-  const lines = sql.split('\n').slice(0, line)
-  const start = [...(lines.pop() ?? '')].slice(0, column - 1).join('')
-  const ahead = before + [...lines, start].join('\n').slice(sql.length - text.length)
-  const linesAhead = ahead.split('\n')
-  const position = { line: linesAhead.length, column: [...(linesAhead.at(-1) ?? '')].length + 1 }
-  const facts = { ...error, details: { ...error.details, ...position } }
-  return [new KvorumError(error.code, error.message, facts), ahead.length]
+export interface EditorPosition {
+  /** In UTF-16 units, from 0. */
+  readonly offset: number
+  readonly line: number
+  readonly column: number
+}
+
+/** `sent` starts at `start` in the selected text, or before it if that is negative. `position` counts from 1. */
+export function locate(chosen: SelectedSql, sent: string, start: number, position: number): EditorPosition {
+  const units = [...sent.slice(0, 2 * position)].slice(0, position - 1).join('').length
+  const ahead = chosen.before + chosen.text.slice(0, Math.max(0, start + units))
+  const lines = ahead.split('\n')
+  return { offset: ahead.length, line: lines.length, column: [...(lines.at(-1) ?? '')].length + 1 }
 }

@@ -1,61 +1,76 @@
 /** The SQL page: an editor above results, a plan or a live query. Destructive statements need confirmation. */
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { hasCode, KvorumError } from '../../../client/link/error.ts'
-import { type ConsoleDialect, type ConsoleSqlResponse, runSql } from '../../cluster/sql.ts'
+import { useEffect, useMemo, useRef } from 'preact/hooks'
+import type { ConsoleDialect } from '../../cluster/sql.ts'
 import { MAIN_DATABASE } from '../../model/catalog.ts'
-import { destroyedBy, liveQueryOf, onlyReads, statementsOf, withoutPasswords } from '../../text/statements.ts'
+import { withoutPasswords, withoutSecrets } from '../../text/statements.ts'
 import { ConfirmDialog } from '../../ui/dialog.tsx'
-import { drafts, useDraft } from '../../ui/drafts.ts'
-import { useAction, useLoad } from '../../ui/hooks.ts'
-import { Button, Empty, Loading, PageHead, Problem, Shown } from '../../ui/parts.tsx'
+import { drafts, keepDraft } from '../../ui/drafts.ts'
+import { useLoad } from '../../ui/hooks.ts'
+import { Button, Empty, PageHead, Shown } from '../../ui/parts.tsx'
+import { useObservable } from '../../ui/store.ts'
 import { DatabaseChoice } from '../tables/tables.tsx'
 import type { CompletionCatalog, Editor } from './code-mirror.ts'
-import { locateError, type SelectedSql } from './error-position.ts'
+import { type EditorRun, editorSession, LIVE_DRAFT, type RunMode } from './editor-session.ts'
 import { Live } from './live.tsx'
 import { Results } from './results.tsx'
-import { completionsOf, loadCatalog, type SqlContext, TableList } from './tables.tsx'
+import { SessionBar } from './session-bar.tsx'
+import { completionsOf, loadCatalog, TableList } from './tables.tsx'
 
 const TEXT = 'sql'
 const DIALECTS: readonly ConsoleDialect[] = ['postgres', 'classic']
-const ONE_ONLY = 'Explain and Live work on one statement: select it first'
-const SELECT_ONLY = 'Live works only with a SELECT statement'
-
-type RunMode = 'run' | 'explain' | 'live'
-
-interface Submission {
-  readonly sql: string
-  readonly chosen: SelectedSql
-}
 
 export function Sql() {
+  useObservable(editorSession.changes)
+  const { run, runs, isBusy, status, writes } = editorSession
   const catalog = useLoad('catalog', loadCatalog)
   const editor = useRef<Editor | null>(null)
-  const [chosenDialect, setDialect] = useDraft<ConsoleDialect>('dialect')
-  const dialect = chosenDialect ?? 'postgres'
-  const [database, setDatabase] = useDraft<string>('database')
-  const context = { dialect, database: dialect === 'postgres' ? (database ?? undefined) : undefined }
+  const dialect = (drafts.get('dialect') ?? 'postgres') as ConsoleDialect
+  const database = String(drafts.get('database') ?? catalog.value?.home ?? MAIN_DATABASE)
+  const live = drafts.get(LIVE_DRAFT) as string | undefined
+  const context = { dialect, database: dialect === 'postgres' ? database : undefined }
   const completions = useMemo(
     () => catalog.value && completionsOf(catalog.value, context),
     [catalog.value, dialect, database],
   )
-  const runner = useRunner(editor, context, catalog.reload)
-  const { live, round, answer, isBusy, error, unconfirmed, give } = runner
+  const firstWrites = useRef(writes)
+  useEffect(() => void (writes !== firstWrites.current && catalog.reload()), [writes])
+  useEffect(() => editor.current?.markFault(run?.fault?.offset ?? null), [run?.fault])
+  // A handover brings these along, but they are not yet in this origin's storage.
+  useEffect(() => {
+    for (const name of ['dialect', 'database']) keepDraft(name, drafts.get(name) ?? null)
+  }, [])
+  const give = (mode: RunMode): void => {
+    // The session stays in this database, even if the default changes.
+    keepDraft('database', database)
+    void editorSession.give(mode, editor.current?.chosen() ?? { before: '', text: '' }, context)
+  }
+  // Like \connect in psql, a switch starts a new session, so it must not happen in the middle of a transaction.
+  const choose = (name: string, value: string): void => {
+    keepDraft(name, value)
+    editorSession.reset()
+  }
   return (
     <>
       <PageHead title="SQL">
-        {dialect === 'postgres' && (
-          <DatabaseChoice
-            all={catalog.value?.databases}
-            chosen={database ?? MAIN_DATABASE}
-            onChoose={setDatabase}
-          />
-        )}
-        <fieldset class="choice" aria-label="Dialect">
-          {DIALECTS.map((name) => (
-            <Button key={name} isPressed={name === dialect} onClick={() => setDialect(name)}>
-              {name}
-            </Button>
-          ))}
+        <fieldset class="actions target" aria-label="Session" disabled={isBusy || status !== 'idle'}>
+          {dialect === 'postgres' && (
+            <DatabaseChoice
+              all={catalog.value?.databases}
+              chosen={database}
+              onChoose={(name) => choose('database', name)}
+            />
+          )}
+          <fieldset class="choice" aria-label="Dialect">
+            {DIALECTS.map((name) => (
+              <Button
+                key={name}
+                isPressed={name === dialect}
+                onClick={() => name !== dialect && choose('dialect', name)}
+              >
+                {name}
+              </Button>
+            ))}
+          </fieldset>
         </fieldset>
       </PageHead>
       <div class="sql">
@@ -66,7 +81,11 @@ export function Sql() {
               <small>
                 <kbd>Ctrl</kbd> <kbd>Enter</kbd> runs the selection, or everything if nothing is selected
               </small>
-              {(isBusy || live !== null) && <Button onClick={runner.stop}>Stop</Button>}
+              {(isBusy || live !== undefined) && (
+                <Button onClick={() => editorSession.stop()}>
+                  {run?.phase === 'stopping' ? 'Disconnect' : 'Stop'}
+                </Button>
+              )}
               <Button onClick={() => give('live')}>Live</Button>
               <Button onClick={() => give('explain')}>Explain</Button>
               <Button kind="primary" onClick={() => give('run')}>
@@ -74,11 +93,10 @@ export function Sql() {
               </Button>
             </footer>
           </div>
-          <Problem error={error} />
-          {isBusy && <Loading />}
-          {live !== null && <Live key={`${round} ${dialect} ${database}`} sql={live} context={context} />}
-          {answer !== null && <Results answer={answer} />}
-          {!isBusy && (live ?? answer ?? error) === null && (
+          <SessionBar context={context} />
+          {live !== undefined && <Live key={`${runs} ${dialect} ${database}`} sql={live} context={context} />}
+          {run !== null && <Results key={runs} run={run} />}
+          {run === null && live === undefined && (
             <Empty title="Results appear here">
               Explain shows the query plan. Live keeps the result of a SELECT up to date as rows change.
             </Empty>
@@ -90,80 +108,28 @@ export function Sql() {
           onChoose={(statement) => editor.current?.append(statement)}
         />
       </div>
-      {unconfirmed !== null && (
-        <ConfirmDialog
-          title="This destroys data"
-          name={destroyedBy(unconfirmed.sql).join(' ')}
-          submitLabel="Run"
-          onClose={runner.forget}
-          onSubmit={async () => runner.send(unconfirmed)}
-        >
-          This SQL drops or truncates an object, deletes rows, or updates every row of a table. The data can
-          be recovered only from a backup.
-        </ConfirmDialog>
-      )}
+      {run?.phase === 'unconfirmed' && <Confirmation run={run} />}
     </>
   )
 }
 
-function useRunner(editor: EditorProps['editor'], context: SqlContext, onChanged: () => void) {
-  const { isBusy, error, run } = useAction()
-  const [answer, setAnswer] = useState<ConsoleSqlResponse | null>(null)
-  const [live, setLive] = useDraft<string>('live query')
-  const [unconfirmed, setUnconfirmed] = useState<Submission | null>(null)
-  const [round, setRound] = useState(0)
-  const running = useRef<AbortController | null>(null)
-  const begin = (work: () => unknown): void =>
-    run(async () => {
-      setAnswer(null)
-      setLive(null)
-      setRound(round + 1)
-      editor.current?.markFault(null)
-      await work()
-    })
-  const send = ({ sql, chosen }: Submission): void =>
-    begin(async () => {
-      running.current = new AbortController()
-      try {
-        setAnswer(await runSql(sql, { ...context, signal: running.current.signal }))
-      } catch (thrown) {
-        if (hasCode(thrown, 'ABORTED')) throw new KvorumError('ABORTED', 'Stopped', thrown as KvorumError)
-        const [error, offset] = locateError(thrown, sql, chosen)
-        editor.current?.markFault(offset)
-        throw error
-      } finally {
-        if (!onlyReads(sql)) onChanged()
-      }
-    })
-  const refuse = (why: string): void => begin(() => Promise.reject(new Error(why)))
-  const give = (mode: RunMode): void => {
-    const chosen = editor.current?.chosen() ?? { before: '', text: '' }
-    const [first, second] = statementsOf(chosen.text)
-    if (first === undefined || isBusy) return
-    // EXPLAIN covers only the first statement: the others would run.
-    if (mode !== 'run' && second !== undefined) return refuse(ONE_ONLY)
-    // A live query is sent in a URL, which must never contain a password, even in a comment.
-    if (mode === 'live' && first[0] !== 'select') return refuse(SELECT_ONLY)
-    if (mode === 'live') return begin(() => setLive(liveQueryOf(chosen.text)))
-    const submission = { sql: mode === 'explain' ? `EXPLAIN ${chosen.text}` : chosen.text, chosen }
-    return destroyedBy(submission.sql).length > 0 ? setUnconfirmed(submission) : send(submission)
-  }
-  const stop = (): void => {
-    running.current?.abort()
-    setLive(null)
-  }
-  return {
-    isBusy,
-    error,
-    answer,
-    live,
-    round,
-    unconfirmed,
-    give,
-    send,
-    stop,
-    forget: () => setUnconfirmed(null),
-  }
+function Confirmation({ run }: { run: EditorRun }) {
+  return (
+    <ConfirmDialog
+      title="This destroys data"
+      name={run.destroys.join(' ')}
+      submitLabel="Run"
+      onClose={() => editorSession.forget()}
+      onSubmit={async () => void editorSession.confirm()}
+    >
+      This SQL drops or truncates an object, deletes rows, updates every row of a table, or has a DO block
+      that builds its own statements. Once committed, lost data can be recovered only from a backup.
+    </ConfirmDialog>
+  )
+}
+
+function keepText(text: string): void {
+  keepDraft(TEXT, withoutPasswords(text), withoutSecrets(text))
 }
 
 interface EditorProps {
@@ -179,9 +145,11 @@ function SqlEditor({ catalog, editor, onRun }: EditorProps) {
   run.current = onRun
   useEffect(() => {
     if (library.value === undefined || host.current === null) return undefined
+    const text = String(drafts.get(TEXT) ?? '')
+    keepText(text)
     const opened = library.value.openEditor(host.current, {
-      text: String(drafts.get(TEXT) ?? ''),
-      onInput: (text) => drafts.set(TEXT, withoutPasswords(text)),
+      text,
+      onInput: keepText,
       onRun: () => run.current(),
     })
     editor.current = opened

@@ -1,6 +1,6 @@
 /** The tables that the account may see, for the sidebar and for completion, under their names in the dialect. */
 import { type ConsoleDialect, runSql, textRunner } from '../../cluster/sql.ts'
-import { locateNamespace, MAIN_DATABASE, readDatabases } from '../../model/catalog.ts'
+import { locateNamespace, MAIN_DATABASE, readDatabases, readHomeDatabase } from '../../model/catalog.ts'
 import { quoted } from '../../text/statements.ts'
 import type { Loaded } from '../../ui/hooks.ts'
 import { Icon } from '../../ui/icon.tsx'
@@ -19,22 +19,25 @@ export interface SqlContext {
 
 interface ClusterTables {
   readonly databases: readonly string[]
+  /** The database to start in. */
+  readonly home: string
   /** By their names in `classic`, which sees the namespaces of all databases. */
   readonly namespaces: CompletionCatalog
 }
 
 export async function loadCatalog(signal: AbortSignal): Promise<ClusterTables> {
   const namespaces = new Map<string, Map<string, string[]>>()
-  const [{ results }, databases] = await Promise.all([
+  const [{ results }, databases, home] = await Promise.all([
     runSql(COLUMNS, { signal }),
     // A cluster that is being upgraded may not have `postgres` yet.
     readDatabases(textRunner(MAIN_DATABASE, signal)).catch(() => []),
+    readHomeDatabase(textRunner(MAIN_DATABASE, signal)).catch(() => MAIN_DATABASE),
   ])
   for (const [namespace, table, column] of (results[0]?.rows ?? []) as [string, string, string][]) {
     const tables = namespaces.get(namespace) ?? new Map<string, string[]>()
     namespaces.set(namespace, tables.set(table, [...(tables.get(table) ?? []), column]))
   }
-  return { databases, namespaces }
+  return { databases, home, namespaces }
 }
 
 /** The built-in namespaces come last. */
