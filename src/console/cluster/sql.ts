@@ -1,4 +1,4 @@
-/** SQL for the console: returns the result of every statement, and every cell at full precision. */
+/** The statements that the console writes itself, with every cell of their results at full precision. */
 
 import { KvorumError } from '../../client/link/error.ts'
 import { type ColumnJson, columnsOf, parseRows } from '../../client/sql/cells.ts'
@@ -13,16 +13,8 @@ import { linkTo, trackChange } from './api.ts'
 /** Matches the nodes' default request timeout. */
 export const TIMEOUT_MS = 60_000
 
-export interface ConsoleSqlResult extends ResultSet {
-  readonly message: string
-}
-
-export interface ConsoleSqlResponse {
-  readonly results: readonly ConsoleSqlResult[]
-}
-
 interface AnswerJson {
-  readonly results: readonly (Partial<ConsoleSqlResult> & { readonly schema?: readonly ColumnJson[] })[]
+  readonly results: readonly (Partial<ResultSet> & { readonly schema?: readonly ColumnJson[] })[]
 }
 
 export type ConsoleDialect = NonNullable<StatementOptions['dialect']>
@@ -35,13 +27,19 @@ interface SqlSettings {
   readonly params?: readonly CellValue[]
 }
 
+/** Runs one statement. Statistics count it only if it writes. */
 export async function runSql(
   sql: string,
   { signal, dialect, database, params }: SqlSettings = {},
-): Promise<ConsoleSqlResponse> {
+): Promise<ResultSet> {
+  const isRead = onlyReads(sql)
   const request = {
     path: '/v1/api/sql',
-    body: JSON.stringify({ sql, params, ...contextOf({ dialect, database }) }),
+    body: JSON.stringify({
+      sql: isRead ? asConsoleQuery(sql) : sql,
+      params,
+      ...contextOf({ dialect, database }),
+    }),
     timeoutMs: TIMEOUT_MS,
     parse: parseRows,
   } as const
@@ -50,27 +48,17 @@ export async function runSql(
   const write = (): Promise<AnswerJson> => trackChange(() => ask('once'))
   const writeIfAsked = (error: unknown): Promise<AnswerJson> =>
     error instanceof KvorumError && needsKey(error.details) ? write() : Promise.reject(error)
-  const { results } = await (onlyReads(sql) ? ask('read').catch(writeIfAsked) : write())
-  return {
-    results: results.map(({ schema = [], rows = [], message = '' }) => ({
-      columns: columnsOf(schema),
-      rows,
-      message,
-    })),
-  }
+  const { results } = await (isRead ? ask('read').catch(writeIfAsked) : write()).catch(unpositioned)
+  const { schema = [], rows = [] } = results[0] ?? {}
+  return { columns: columnsOf(schema), rows }
 }
 
-/** Runs one `postgres` statement that the console has written. Statistics count only those that write. */
-export async function runBound(
+export function runBound(
   database: string,
   { sql, params }: BoundSql,
   signal?: AbortSignal,
 ): Promise<ResultSet> {
-  const marked = onlyReads(sql) ? asConsoleQuery(sql) : sql
-  const { results } = await runSql(marked, { signal, dialect: 'postgres', database, params }).catch(
-    unpositioned,
-  )
-  return results[0] as ResultSet
+  return runSql(sql, { signal, dialect: 'postgres', database, params })
 }
 
 export function textRunner(database: string, signal?: AbortSignal): RunText {
@@ -78,7 +66,7 @@ export function textRunner(database: string, signal?: AbortSignal): RunText {
 }
 
 /** The user has not seen the statement, so its number and a position in it would mean nothing. */
-function unpositioned(error: unknown): never {
+export function unpositioned(error: unknown): never {
   if (!(error instanceof KvorumError)) throw error
   const { code, message, outcome, details } = error
   const facts = { outcome, details: { ...details, line: undefined } }

@@ -4,7 +4,7 @@ import type { Key } from '../../client/web.ts'
 import { asConsoleQuery } from '../../protocol/console-queries.ts'
 import { clientOf, command } from '../cluster/api.ts'
 import { session } from '../cluster/session.ts'
-import { textRunner } from '../cluster/sql.ts'
+import { textRunner, unpositioned } from '../cluster/sql.ts'
 import { type CellValue, MAIN_DATABASE } from '../model/catalog.ts'
 import { readRolesWithoutLogin } from '../model/privileges.ts'
 import { editableText } from '../text/bytes.ts'
@@ -36,7 +36,7 @@ const AUDIT_COLUMNS: readonly TableColumn<AuditRow>[] = [
 export function Accounts() {
   const accounts = useLoad('accounts', listAccounts)
   const roles = useLoad('roles', (signal) => readRolesWithoutLogin(textRunner(MAIN_DATABASE, signal)))
-  const audit = useLoad('audit', (signal) => clientOf().query<AuditRow>(asConsoleQuery(AUDIT), { signal }))
+  const audit = useLoad('audit', (signal) => query<AuditRow>(AUDIT, signal))
   const [task, setTask] = useState<AccountTask | null>(null)
   const { user = ROOT, hasPassword } = session.value ?? {}
   const changed = (): void => {
@@ -168,11 +168,13 @@ function roleColumnsOf(begin: (task: AccountTask) => void): TableColumn<readonly
   ]
 }
 
+function query<Row>(text: string, signal: AbortSignal): Promise<Row[]> {
+  return clientOf().query<Row>(asConsoleQuery(text), { signal }).catch(unpositioned)
+}
+
 async function listAccounts(signal: AbortSignal): Promise<AccountSummary[]> {
   const [users, lines] = await Promise.all([
-    clientOf().query<{ username: string; role: string; locked_until: Date | null }>(asConsoleQuery(USERS), {
-      signal,
-    }),
+    query<{ username: string; role: string; locked_until: Date | null }>(USERS, signal),
     command<Key[]>('ACL', 'LIST').catch((error: unknown) =>
       isForbidden(error) ? [] : Promise.reject(error),
     ),

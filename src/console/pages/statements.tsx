@@ -1,6 +1,7 @@
 /** The statements page: pg_stat_statements of the whole cluster, ranked by total time. */
 
 import { useState } from 'preact/hooks'
+import { session } from '../cluster/session.ts'
 import { textRunner } from '../cluster/sql.ts'
 import { MAIN_DATABASE } from '../model/catalog.ts'
 import { count, latency, NONE } from '../text/format.ts'
@@ -13,11 +14,12 @@ import { Table, type TableColumn } from '../ui/table.tsx'
 /** A longer statement is folded. */
 const SHOWN_CHARACTERS = 240
 
+/** It leaves out the queries of this page, which are recorded if they are slow. */
 const RANKING = `SELECT query, concat_ws(' in ', rolname, datname), total_exec_time::text,
     (total_exec_time / nullif(sum(total_exec_time) OVER (), 0))::text, calls::text, mean_exec_time::text,
     max_exec_time::text, lock_wait_time::text, rows::text
   FROM pg_stat_statements s LEFT JOIN pg_roles r ON r.oid = userid LEFT JOIN pg_database d ON d.oid = dbid
-  ORDER BY s.total_exec_time DESC LIMIT 100`
+  WHERE query NOT LIKE '%pg_stat_statements%' ORDER BY s.total_exec_time DESC LIMIT 100`
 
 async function loadRanking(signal: AbortSignal) {
   const found = await textRunner(MAIN_DATABASE, signal)({ sql: RANKING, params: [] })
@@ -71,13 +73,14 @@ function Statement({ query, account }: Ranked) {
 export function Statements() {
   const ranking = useLoad('ranking', loadRanking)
   const [isAsked, setAsked] = useState(false)
+  const mayReset = ['dba', 'system'].includes(session.value?.role ?? '')
   const reset = (signal: AbortSignal) =>
     textRunner(MAIN_DATABASE, signal)({ sql: 'SELECT pg_stat_statements_reset()', params: [] })
   return (
     <>
       <PageHead title="Statements" text="The 100 SQL statements that have taken the most time, on all nodes.">
         <Button onClick={ranking.reload}>Refresh</Button>
-        <Button kind="danger" isOff={!ranking.value?.length} onClick={() => setAsked(true)}>
+        <Button kind="danger" isOff={!mayReset || !ranking.value?.length} onClick={() => setAsked(true)}>
           Reset
         </Button>
       </PageHead>

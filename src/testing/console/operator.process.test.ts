@@ -106,20 +106,28 @@ describe("the console's pages for an operator", { skip: skipWithoutBrowser }, ()
     assert.equal(await logIn(PASSWORD), 200)
   })
 
+  /** On a busy machine, one of them can take the second from which it is recorded. */
+  const shortOwnQueries = async (): Promise<string[]> =>
+    (await page.getByRole('row').allInnerTexts()).filter(
+      (row) => /pg_catalog|information_schema|system\.|total_exec_time/.test(row) && !/\d s\b/.test(row),
+    )
+
   test("statistics and the slow log have the application's statements, and not those of the console", async () => {
     await client.command(['CONFIG', 'SET', 'slowlog-log-slower-than', 0])
     await client.command(['SLOWLOG', 'RESET'])
     await client.query('SELECT pg_stat_statements_reset(); SELECT count(*) FROM t', POSTGRES)
     await client.query('SELECT /* kvorum console */ pg_sleep(1)', POSTGRES)
+    await visit.go('sql')
+    await page.getByText('information_schema').first().waitFor()
     await visit.go('sizes')
     await page.getByRole('row', { name: /^public\.t postgres table/ }).waitFor()
     await visit.screenshot('sizes')
     await visit.go('statements')
     await page.getByRole('row', { name: /SELECT count\(\*\) FROM t root in postgres/ }).waitFor()
     await page.getByText('pg_sleep').waitFor()
-    assert.doesNotMatch(await page.getByRole('table').innerText(), /pg_catalog|system\./)
+    assert.deepEqual(await shortOwnQueries(), [])
     await visit.go('slow')
     await page.getByText('SELECT count(*) FROM t').waitFor()
-    assert.doesNotMatch(await page.getByRole('table').innerText(), /total_exec_time|system\./)
+    assert.deepEqual(await shortOwnQueries(), [])
   })
 })

@@ -27,13 +27,13 @@ interface ClusterTables {
 
 export async function loadCatalog(signal: AbortSignal): Promise<ClusterTables> {
   const namespaces = new Map<string, Map<string, string[]>>()
-  const [{ results }, databases, home] = await Promise.all([
+  const [{ rows }, databases, home] = await Promise.all([
     runSql(COLUMNS, { signal }),
     // A cluster that is being upgraded may not have `postgres` yet.
     readDatabases(textRunner(MAIN_DATABASE, signal)).catch(() => []),
     readHomeDatabase(textRunner(MAIN_DATABASE, signal)).catch(() => MAIN_DATABASE),
   ])
-  for (const [namespace, table, column] of (results[0]?.rows ?? []) as [string, string, string][]) {
+  for (const [namespace, table, column] of rows as [string, string, string][]) {
     const tables = namespaces.get(namespace) ?? new Map<string, string[]>()
     namespaces.set(namespace, tables.set(table, [...(tables.get(table) ?? []), column]))
   }
