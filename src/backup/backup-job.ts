@@ -37,7 +37,7 @@ export interface BackupJobOptions {
   readonly logger: Logger
   /** Log time while this node leads and the plan is current; else null. */
   readonly logMs: () => number | null
-  readonly wallTime: Pick<WallTime, 'toWall' | 'toLog' | 'whenShown'>
+  readonly wallTime: Pick<WallTime, 'toWall' | 'whenShown'>
   readonly appliedIndex: () => number
   readonly destination: (done: Callback<LeaderDestination>) => void
   readonly openSource: (done: Callback<BackupSource>) => void
@@ -128,8 +128,9 @@ export class BackupJob {
   /** `atMs` is log time. */
   tick(atMs: number): void {
     const { mayTry, isFailing } = this.attempts
-    const wantsListing = isFailing || atMs - this.#triedMs >= LISTING_MS
-    if (this.#isBusy || !mayTry || !(wantsListing || this.#isDue(atMs))) return
+    // The backoff must not delay a mere listing, or a destination would count as broken long after its repair.
+    const wantsListing = (isFailing && mayTry) || atMs - this.#triedMs >= LISTING_MS
+    if (this.#isBusy || !(this.#isDue(atMs) ? mayTry : wantsListing)) return
     this.#triedMs = atMs
     this.#isBusy = true
     this.#backUpIfDue((error) => {

@@ -15,16 +15,18 @@ interface Facts {
   readonly follower?: Partial<BackupReport>
   readonly isFresh?: boolean
   readonly lastMs?: number
+  readonly retentionError?: string
 }
 
 /** The kinds of the problems, or else the state. */
-function judged({ work, leader, follower, isFresh = true, lastMs = NOW - MINUTE }: Facts): string {
+function judged(facts: Facts): string {
+  const { work, leader, follower, isFresh = true, lastMs = NOW - MINUTE, retentionError = null } = facts
   const report = { ...NO_REPORT, everyMs: HOUR, hasArchive: true }
   const nodes = [
     { name: 'n1', isLeader: true, report: { ...report, work: { ...WORK, ...work }, ...leader } },
     { name: 'n2', isLeader: false, report: { ...report, ...follower } },
   ].map((node) => ({ ...node, isVoter: true, isFresh }))
-  const history = { lastMs, retention: null }
+  const history = { lastMs, retention: { atMs: lastMs, error: retentionError } }
   const { state, problems } = judgeBackups({ nodes, history, nowMs: NOW, toWall: (ms) => ms })
   return problems.map(({ kind }) => kind).join() || state
 }
@@ -34,7 +36,13 @@ test('backups are healthy only if that is known', () => {
   const cases: readonly (readonly [string, Facts])[] = [
     ['healthy', {}],
     ['unknown', { isFresh: false }],
-    ['overdue', { isFresh: false, lastMs: NOW - 3 * HOUR }],
+    // A leader of an older release takes backups without reporting them, and its successor has yet to list them.
+    ['unknown', { isFresh: false, lastMs: NOW - 3 * HOUR }],
+    ['unknown', { isFresh: false, retentionError: 'refused' }],
+    ['unknown', { work: { newestMs: null, ledMs: 1_000 }, lastMs: NOW - 3 * HOUR }],
+    ['overdue', { work: { newestMs: null }, lastMs: NOW - 3 * HOUR }],
+    ['stopped,overdue', { leader: NO_REPORT, lastMs: NOW - 3 * HOUR }],
+    ['retention', { retentionError: 'refused' }],
     ['unknown', { work: { newestMs: null } }],
     ['unknown', { work: { silentMs: 11_000 } }],
     ['unknown', { work: { newestMs: 0, ledMs: HOUR } }],

@@ -124,8 +124,11 @@ function* scheduleProblems(facts: Facts): Generator<BackupProblem> {
           text: `${what} will stop if ${name} becomes the leader, because it runs without ${flag}`,
         }
   }
-  if ((lastMs > 0 ? nowMs - lastMs : (work?.ledMs ?? 0)) > Math.max(2 * everyMs, OVERDUE_MIN_MS)) {
-    const sentences = ['A backup is overdue', lastText(facts), silenceOf(facts)]
+  // A leader that does not report, such as one of an older release, may have made the history obsolete.
+  if (report === null) return
+  if (isOverdue(facts)) {
+    const now = silenceOf(facts) ?? (work?.isRunning ? 'One is still running' : null)
+    const sentences = ['A backup is overdue', lastText(facts), now]
     yield { kind: 'overdue', text: sentences.filter(Boolean).join('. ') }
   }
   const cause = history.retention?.error ?? null
@@ -157,7 +160,7 @@ function verdictOf(facts: Facts): Pick<BackupStatus, 'state' | 'summary'> {
   const { leader, report, work, everyMs, lastMs } = facts
   const unknown = (summary: string) => ({ state: 'unknown', summary }) as const
   const silence = silenceOf(facts)
-  if (leader === undefined) return unknown('No backups are taken while there is no leader')
+  if (leader === undefined) return unknown('The state of backups is unknown without a leader')
   if (report === null) return unknown(`The leader ${leader.name} has not reported the state of backups`)
   if (everyMs === 0) return { state: 'off', summary: 'No backups are scheduled' }
   if (silence !== null) return unknown(silence)
@@ -165,6 +168,12 @@ function verdictOf(facts: Facts): Pick<BackupStatus, 'state' | 'summary'> {
   if (lastMs === 0) return unknown('The first backup has not finished yet')
   if (isArchiveOld(facts)) return unknown('The leader has not archived the log yet')
   return { state: 'healthy', summary: lastText(facts) }
+}
+
+function isOverdue({ work, nowMs, lastMs, everyMs }: Facts): boolean {
+  // A new leader may yet find a newer backup than any node knows of.
+  if (work?.newestMs === null && work.ledMs < SILENT_MS) return false
+  return (lastMs > 0 ? nowMs - lastMs : (work?.ledMs ?? 0)) > Math.max(2 * everyMs, OVERDUE_MIN_MS)
 }
 
 function isArchiveOld({ report, work, nowMs }: Facts): boolean {

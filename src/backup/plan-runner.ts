@@ -163,7 +163,7 @@ export class BackupPlanRunner {
             ...{ hasGap, isRunning, silentMs: this.#silentMs(), damaged: this.#scrubber.damaged.size },
             ledMs: nowMs - this.#leadsSinceMs,
             newestMs: isListed ? (newestMs ?? 0) : null,
-            archivedMs: untilMs && wallTime.toLog(untilMs),
+            archivedMs: untilMs && (wallTime.whenShown(untilMs, nowMs) ?? nowMs),
             backupError: attempts.error,
             archiveError: this.#log.attempts.error,
           }

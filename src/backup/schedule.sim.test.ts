@@ -23,7 +23,15 @@ import {
 import { LOW_SPACE_BYTES } from '../testing/node-sim/machine.ts'
 import { isScrubDue } from './scrub.ts'
 
+const HOUR = 3_600_000
 const DAY = 86_400_000
+
+/** The distinct states of backups that the nodes give. */
+function statesOf({ cluster }: BackupScheduleFixture): string[] {
+  return [
+    ...new Set(cluster.machines.map(({ node }) => must(node, 'node').measurements().backupStatus.state)),
+  ]
+}
 
 describe('scheduled backups', () => {
   test('are made once per period by whoever leads, and only the newest stay', () => {
@@ -129,6 +137,14 @@ describe('scheduled backups', () => {
     assert.ok(ageMs > -LATE_MS && ageMs < EVERY_MS + LATE_MS, `${ageMs} ms old`)
   })
 
+  test('raise no alarm about the log archive when the clocks are set forward', () => {
+    const fixture = new BackupScheduleFixture({ everyMs: HOUR, log: true })
+    fixture.pass(70_000)
+    for (const { sim } of fixture.cluster.machines) sim.time.jump(HOUR / 2)
+    fixture.pass(5_000)
+    assert.deepEqual(statesOf(fixture), ['healthy'])
+  })
+
   test('do not go for those of a client whose clock was wrong, nor take what others have begun for dead', () => {
     const fixture = new BackupScheduleFixture({ keep: 1 })
     const { cluster } = fixture
@@ -188,18 +204,17 @@ describe('a place that does not work', () => {
   })
 
   test('is known to every node long before the next backup, and so is its recovery', () => {
-    const fixture = new BackupScheduleFixture({ everyMs: 3_600_000 })
-    const { cluster } = fixture
-    const states = (): string[] =>
-      cluster.machines.map(({ node }) => must(node, 'node').measurements().backupStatus.state)
+    const fixture = new BackupScheduleFixture({ everyMs: HOUR })
     fixture.pass(5_000)
-    assert.deepEqual(states(), ['healthy', 'healthy', 'healthy'])
+    assert.deepEqual(statesOf(fixture), ['healthy'])
     fixture.isRefusing = true
     fixture.pass(62_000)
-    assert.deepEqual(states(), ['failing', 'failing', 'failing'])
+    assert.deepEqual(statesOf(fixture), ['failing'])
+    // By now, the backoff is well over a minute.
+    fixture.pass(160_000)
     fixture.isRefusing = false
-    fixture.pass(15_000)
-    assert.deepEqual(states(), ['healthy', 'healthy', 'healthy'])
+    fixture.pass(62_000)
+    assert.deepEqual(statesOf(fixture), ['healthy'])
     assert.equal(fixture.ids().length, 1)
   })
 
