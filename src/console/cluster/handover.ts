@@ -19,14 +19,18 @@ export const reloadBlockers = new Set<() => boolean>()
 let inputAtMs = 0
 for (const type of ['keydown', 'pointerdown']) addEventListener(type, () => (inputAtMs = Date.now()), true)
 
-export function handOverTo(origin: string, from: string, reason: HandoverState['reason']): void {
+/** As much of the page's state as fits. */
+function stateToCarry(from: string, reason: HandoverState['reason']): HandoverState {
   const whole: HandoverState = {
     ...{ from, reason, isUnsettled: isUnsettled(), isCut: false },
     drafts: [...drafts],
     points: points.value,
   }
-  const choices = [whole, { ...whole, points: [] }, { ...whole, drafts: [], points: [], isCut: true }]
-  const carried = choices.map((choice) => JSON.stringify(choice)).find(fits) ?? ''
+  return [whole, { ...whole, points: [] }].find(fits) ?? { ...whole, drafts: [], points: [], isCut: true }
+}
+
+export function handOverTo(origin: string, from: string, reason: HandoverState['reason']): void {
+  const carried = JSON.stringify(stateToCarry(from, reason))
   const action = `${origin}/console${location.hash}`
   const form = Object.assign(document.createElement('form'), { method: 'post', action, hidden: true })
   // The ticket must come first: the member does not search the rest of the body for it.
@@ -46,10 +50,11 @@ export function reloadForMembers(): void {
 /** Whether a reload would neither lose nor interrupt anything. Without a ticket, the drafts are not carried. */
 export function mayReload(): boolean {
   const isInUse = document.querySelector('dialog[open]') !== null || Date.now() - inputAtMs < QUIET_MS
-  if ([...reloadBlockers].some((isBlocking) => isBlocking())) return false
-  return !isInUse && !isUnsettled() && (drafts.size === 0 || Boolean(session.value?.handoverTicket))
+  if (isInUse || isUnsettled() || [...reloadBlockers].some((isBlocking) => isBlocking())) return false
+  if (drafts.size === 0) return true
+  return Boolean(session.value?.handoverTicket) && !stateToCarry(boot.node, 'members').isCut
 }
 
-function fits(carried: string): boolean {
-  return new URLSearchParams({ carried }).toString().length <= CARRIED_CHARACTERS
+function fits(state: HandoverState): boolean {
+  return new URLSearchParams({ carried: JSON.stringify(state) }).toString().length <= CARRIED_CHARACTERS
 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { Browser } from 'playwright-core'
+import { extendedTest } from '../extended.ts'
 import { openCluster, RULE_TIMES, type TestCluster } from '../processes/cluster.ts'
 import { until } from '../processes/wait.ts'
 import { ConsoleDriver, openBrowser, originOf, skipWithoutBrowser } from './console-driver.ts'
@@ -41,7 +42,7 @@ describe('a console that was loaded while members were down', { skip: skipWithou
     await visit.screenshot('no-quorum')
   })
 
-  test('reloads for the members that return, but not under an open dialog', async () => {
+  test('does not reload for the members that return while a dialog is open', async () => {
     const { page } = visit
     await page.getByRole('button', { name: /shortcuts/i }).click()
     await Promise.all([cluster.node(1).restart(), cluster.node(2).restart()])
@@ -51,6 +52,19 @@ describe('a console that was loaded while members were down', { skip: skipWithou
     await page.keyboard.press('Escape')
     await visit.screenshot('must-reload')
     await visit.go('sql')
+  })
+
+  extendedTest('does not reload with a draft that is too large to carry', async () => {
+    const { page } = visit
+    await page.getByRole('textbox', { name: 'SQL' }).fill(`-- ${'€'.repeat(450_000)}`)
+    // The page polls once a second, and counts as unused after three.
+    for (let polls = 0; polls < 6; polls++)
+      await page.waitForResponse(`${originOf(cluster.node(0))}/console/look`)
+    assert.equal(await page.getByText('The console has reloaded').count(), 0)
+  })
+
+  test('reloads with its drafts once it is unused', async () => {
+    const { page } = visit
     await page.getByRole('textbox', { name: 'SQL' }).fill('SELECT 1 AS typed')
     await page.getByText('The console has reloaded').waitFor()
     await page.getByText('AS typed').waitFor()
