@@ -130,9 +130,8 @@ function withLaunchOptions(command: Command): Command {
   withJson(command, 'Print the leader, the console URL, and the nodes and their ports as JSON.')
     .argument(
       '[flags...]',
-      'Flags of kvorum start to pass to every node. Put them after --. Except for secrets, they are kept for later starts.',
+      'Flags of kvorum start to pass to every node. Put them after --. Only those of the backup schedule are kept for later starts.',
     )
-    .option('--forget-flags', 'Drop the flags after -- that earlier starts have kept.')
     .option('--nodes <COUNT>', 'Number of nodes in a new cluster (default: 3).', wholeNumber(1, NODES_MAX))
     .option(
       '--shards <COUNT>',

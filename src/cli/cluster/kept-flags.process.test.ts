@@ -1,4 +1,4 @@
-/** Tests that a local cluster starts a node again with the flags that it had. */
+/** Tests that a local cluster starts a node again with the backup schedule that it had. */
 import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,7 +7,7 @@ import { freePorts } from '../../testing/free-ports.ts'
 import { withTemporaryFolder } from '../../testing/processes/temporary-folder.ts'
 import { runCli } from '../testing/run-cli.ts'
 
-test('the flags after -- are kept, unless a node cannot start with them or they are forgotten', () =>
+test('the backup flags are kept, unless a node cannot start with them or the destination is removed', () =>
   withTemporaryFolder('kept-flags', async (cwd) => {
     const port = await freePorts(3)
     const [data, archive] = [join(cwd, 'data'), join(cwd, 'archive')]
@@ -28,13 +28,14 @@ test('the flags after -- are kept, unless a node cannot start with them or they 
       '--backup-to',
       'archive',
       '--backup-keep=5',
+      '--metrics-open',
       '--cluster-secret=tea-for-two-and-two-for-tea',
     ]
     assert.deepEqual(await scheduleAfter(cwd, '--', ...first), [archive, 5])
-    assert.doesNotMatch(readFileSync(join(data, 'cluster.json'), 'utf8'), /tea-for-two/)
+    assert.doesNotMatch(readFileSync(join(data, 'cluster.json'), 'utf8'), /tea-for-two|metrics-open/)
     assert.deepEqual(await scheduleAfter(data, '--', '--backup-keep', '7'), [archive, 7])
     assert.equal(await scheduleAfter(cwd, '--', '--backup-keep=many'), null)
     assert.deepEqual(await scheduleAfter(cwd), [archive, 7])
-    assert.equal(await scheduleAfter(cwd, '--forget-flags'), 'none')
+    assert.equal(await scheduleAfter(cwd, '--', '--backup-to='), 'none')
     assert.equal(await scheduleAfter(cwd), 'none')
   }))

@@ -1,34 +1,46 @@
-/** The flags after `--` that a local cluster keeps, so that a node which is started again runs as it did. */
+/**
+ * The flags of the backup schedule, which a local cluster keeps: a node that started without them would stop the
+ * backups by becoming the leader. All other flags after `--` apply to one start.
+ */
 import { resolve } from 'node:path'
 import { Command } from 'commander'
-import { settingRows, settings } from '../../server/config-settings.ts'
+import { settings } from '../../server/config-settings.ts'
 import { isS3Url } from '../../server/s3/s3-settings.ts'
 import { addSettingOptions, startFlagNames } from '../start-command.ts'
 import { withTwoDashes } from '../start-flags.ts'
 
 /** By the name of the flag, without dashes. */
-type KeptFlags = Readonly<Record<string, string>>
+type FlagValues = Readonly<Record<string, string>>
 
-/** Each confirms one risky start, and must not confirm later ones. */
-const CONFIRMATIONS = [settings.insecure.flag, settings.confirmOutageUntil.flag]
-const TAKES_PATH = /<(DIR|FILE|DESTINATION)>/
+const { backupTo, backupEvery, backupKeep, backupLog, backupKeyFile } = settings
+const KEPT = [backupTo, backupEvery, backupKeep, backupLog, backupKeyFile].map(({ flag }) => flag)
+const PATHS = [backupTo.flag, backupKeyFile.flag]
 
-/** Omits secrets. Paths become absolute, because a later start may have another working directory. */
-export function flagsToKeep(nodeArguments: readonly string[]): KeptFlags {
+/** A destination starts a new schedule, so that the retention and the key of another one never apply to it. */
+export function backupFlagsAfter(
+  earlier: FlagValues | undefined,
+  nodeArguments: readonly string[],
+): FlagValues {
+  const given = backupFlagsIn(nodeArguments)
+  const flags = Object.hasOwn(given, backupTo.flag) ? given : { ...earlier, ...given }
+  return flags[backupTo.flag] ? flags : {}
+}
+
+/** Paths become absolute, because a later start may have another working directory. */
+function backupFlagsIn(nodeArguments: readonly string[]): FlagValues {
   const start = new Command()
   addSettingOptions(start)
   start.parseOptions(withTwoDashes(['', '', 'start', ...nodeArguments], startFlagNames()).slice(3))
-  const omitted = [...CONFIRMATIONS, ...settingRows().flatMap(([, row]) => (row.secret ? row.flag : []))]
   const given = start.options.flatMap((option) => {
     const value: string | true | undefined = start.getOptionValue(option.attributeName())
-    if (value === undefined || omitted.includes(option.name())) return []
+    if (value === undefined || !KEPT.includes(option.name())) return []
     const text = String(value)
-    const isPath = TAKES_PATH.test(option.flags) && text !== '' && !isS3Url(text)
+    const isPath = PATHS.includes(option.name()) && text !== '' && !isS3Url(text)
     return [[option.name(), isPath ? resolve(text) : text]]
   })
   return Object.fromEntries(given)
 }
 
-export function flagArguments(flags: KeptFlags = {}): string[] {
+export function flagArguments(flags: FlagValues = {}): string[] {
   return Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
 }

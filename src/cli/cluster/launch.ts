@@ -15,7 +15,7 @@ import { poll } from '../poll.ts'
 import { clientPassword, localNode, tlsOptions } from '../target.ts'
 import { consoleUrl } from '../web-console.ts'
 import { makeCertificates } from './certificates.ts'
-import { flagArguments, flagsToKeep } from './kept-flags.ts'
+import { backupFlagsAfter, flagArguments } from './kept-flags.ts'
 import type { ClusterLayout, LocalNode } from './layout.ts'
 import {
   adaptLayout,
@@ -61,23 +61,26 @@ export async function launchCluster(
   const isFullStart = down.length === layout.nodes.length
   const first = must(layout.nodes[0], 'a first node')
   const leader = isFullStart ? first.name : (await viewCluster(layout.nodes)).leader
-  const fresh = flagsToKeep(nodeArguments)
-  const earlier = Object.entries(layout.keptFlags ?? {}).filter(([flag]) => !Object.hasOwn(fresh, flag))
-  const kept = flagArguments(Object.fromEntries(earlier))
+  const backupFlags = backupFlagsAfter(layout.backupFlags, nodeArguments)
   if (down.length === 0 && nodeArguments.length > 0)
     note('The flags after -- are ignored, because all nodes are running. Use kvorum cluster restart')
-  if (down.length > 0 && kept.length > 0) note(`Flags of earlier starts: ${kept.join(' ')}`)
+  const earlier = flagArguments(layout.backupFlags).filter((flag) =>
+    flagArguments(backupFlags).includes(flag),
+  )
+  if (down.length > 0 && earlier.length > 0)
+    note(
+      `Kept from an earlier start: ${earlier.join(' ')}. To stop the backups, restart with -- --backup-to=`,
+    )
   const lines = showNodes(layout, down, leader)
   if (options.shards !== undefined && options.shards !== layout.shards)
     note(`--shards is ignored, because the cluster in ${layout.folder} already exists`)
   const shards = layout.shards === undefined ? [] : [`--shards=${layout.shards}`]
   const cache = flagArguments(layout.cacheFlags)
-  const given = [...kept, ...compatArguments(layout), ...shards, ...cache, ...nodeArguments]
+  const given = [...earlier, ...compatArguments(layout), ...shards, ...cache, ...nodeArguments]
   const children = down.map((node) => ({ node, child: startNode(layout, node, given) }))
   await waitUntilReady(layout, children, (node) => lines.tick(node.name))
   // Only now, because a flag with which a node cannot start would stop all later starts too.
-  if (down.length > 0 && Object.keys(fresh).length > 0)
-    saveLayout({ ...layout, hadPassword: false, keptFlags: { ...layout.keptFlags, ...fresh } })
+  if (down.length > 0) saveLayout({ ...layout, hadPassword: false, backupFlags })
   if (isFullStart) await ensureLeader(layout, first, passwordIn(nodeArguments) ?? clientPassword())
   const elected = await requireLeader(layout, leader)
   const console = consoleUrl(`${HOST}:${first.httpPort}`, first.caFile !== undefined)
@@ -164,7 +167,6 @@ function requireUnchanged(saved: ClusterLayout, wanted: ClusterLayout): void {
     differ(({ nodes }) => nodes.map((node) => node.caFile)) ? '--tls' : '',
     differ(({ compat }) => compat) ? '--compat' : '',
     differ(({ cacheFlags }) => cacheFlags) ? 'the maxmemory flags' : '',
-    differ(({ keptFlags }) => keptFlags) ? 'the flags of earlier starts' : '',
   ].filter((change) => change !== '')
   if (changes.length === 0) return
   throw usageError(

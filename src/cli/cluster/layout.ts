@@ -58,8 +58,8 @@ export interface ClusterLayout {
   readonly shards?: number | undefined
   /** Every start passes them to the nodes, for which a missing flag would mean that it was removed. */
   readonly cacheFlags?: CacheFlagValues | undefined
-  /** The flags after `--` of earlier starts, by name, which every start passes to the nodes. */
-  readonly keptFlags?: Readonly<Record<string, string>> | undefined
+  /** The backup schedule of earlier starts, by the name of the flag (kept-flags.ts). */
+  readonly backupFlags?: Readonly<Record<string, string>> | undefined
   /** The user did not choose the PostgreSQL ports, so a start replaces those that are in use. */
   readonly canMovePostgres?: boolean
   /** Only a layout of release 18 has it, and it is not saved again: the nodes' directories record it instead. */
@@ -79,7 +79,6 @@ export interface LayoutOptions {
   /** Use TLS with generated certificates. */
   readonly tls?: boolean
   readonly compat?: Compat
-  readonly forgetFlags?: boolean
   readonly maxmemory?: string
   readonly maxmemoryPolicy?: string
   readonly maxmemorySamples?: string
@@ -127,7 +126,7 @@ export function loadLayout(folder: string): ClusterLayout | null {
     canMovePostgres: saved.canMovePostgres === true,
     hadPassword: saved.hadPassword,
     cacheFlags: saved.cacheFlags,
-    keptFlags: saved.keptFlags,
+    backupFlags: saved.backupFlags,
   }
 }
 
@@ -139,7 +138,7 @@ interface SavedLayout {
   readonly canMovePostgres?: boolean
   readonly hadPassword?: boolean
   readonly cacheFlags?: CacheFlagValues
-  readonly keptFlags?: ClusterLayout['keptFlags']
+  readonly backupFlags?: ClusterLayout['backupFlags']
 }
 
 function parseLayout(path: string): SavedLayout {
@@ -163,8 +162,8 @@ export function saveLayout(layout: ClusterLayout): void {
     for (const data of layout.nodes.map((node) => dataDirectory(layout, node)).filter(existsSync))
       writeFileSync(join(data, PASSWORD_MARKER), '', { flush: true })
   const path = layoutFile(layout)
-  const { compat, canMovePostgres, shards, cacheFlags, keptFlags, nodes } = layout
-  const saved = { version: LAYOUT_VERSION, compat, canMovePostgres, shards, cacheFlags, keptFlags, nodes }
+  const { compat, canMovePostgres, shards, cacheFlags, backupFlags, nodes } = layout
+  const saved = { version: LAYOUT_VERSION, compat, canMovePostgres, shards, cacheFlags, backupFlags, nodes }
   writeFileSync(`${path}.new`, `${JSON.stringify(saved, null, 2)}\n`)
   renameSync(`${path}.new`, path)
 }
@@ -234,7 +233,6 @@ export function adaptLayout(saved: ClusterLayout, options: LayoutOptions): Clust
     ...saved,
     nodes,
     compat: options.compat ?? saved.compat,
-    ...(options.forgetFlags === true && { keptFlags: undefined }),
     ...withCacheFlags(saved.cacheFlags, options),
   }
   if (options.postgresPort !== undefined) return withPostgresPorts(layout, options.postgresPort)
