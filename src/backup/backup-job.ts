@@ -110,6 +110,10 @@ export class BackupJob {
     return { lastMs: this.#lastLogMs, retention: this.#retention }
   }
 
+  get surplus(): number {
+    return Math.max(0, (this.#backups?.length ?? 0) - this.#options.plan.keep)
+  }
+
   get isListed(): boolean {
     return this.#backups !== null
   }

@@ -5,7 +5,7 @@ import { type BackupReport, type BackupWork, judgeBackups, NO_REPORT } from './j
 
 const [MINUTE, HOUR, DAY, NOW] = [60_000, 3_600_000, 86_400_000, 1e12]
 const WORK: BackupWork = {
-  ...{ ledMs: DAY, newestMs: NOW - MINUTE, archivedMs: NOW - MINUTE, silentMs: 0, damaged: 0 },
+  ...{ ledMs: DAY, newestMs: NOW - MINUTE, archivedMs: NOW - MINUTE, silentMs: 0, damaged: 0, surplus: 0 },
   ...{ hasGap: false, isRunning: false, backupError: null, archiveError: null },
 }
 

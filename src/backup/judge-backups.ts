@@ -33,6 +33,8 @@ export interface BackupWork {
   readonly ledMs: number
   /** The start of the newest backup at the destination; 0 if there is none, and null until it has listed them. */
   readonly newestMs: number | null
+  /** How many more backups the destination has than retention keeps. */
+  readonly surplus: number
   /** All writes up to this time are in the log archive; 0 if unknown. */
   readonly archivedMs: number
   readonly hasGap: boolean
@@ -157,7 +159,7 @@ function* workProblems(facts: Facts): Generator<BackupProblem> {
 
 /** For backups that have no known problem. */
 function verdictOf(facts: Facts): Pick<BackupStatus, 'state' | 'summary'> {
-  const { leader, report, work, everyMs, lastMs } = facts
+  const { leader, report, work, everyMs, lastMs, history } = facts
   const unknown = (summary: string) => ({ state: 'unknown', summary }) as const
   const silence = silenceOf(facts)
   if (leader === undefined) return unknown('The state of backups is unknown without a leader')
@@ -167,6 +169,8 @@ function verdictOf(facts: Facts): Pick<BackupStatus, 'state' | 'summary'> {
   if (work?.newestMs == null) return unknown('The leader has not read the backup destination yet')
   if (lastMs === 0) return unknown('The first backup has not finished yet')
   if (isArchiveOld(facts)) return unknown('The leader has not archived the log yet')
+  // A restart of all nodes has erased the outcome of retention, which may have failed.
+  if (history.retention === null && work.surplus > 0) return unknown('Old backups have not been removed yet')
   return { state: 'healthy', summary: lastText(facts) }
 }
 

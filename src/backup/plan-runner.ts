@@ -153,14 +153,20 @@ export class BackupPlanRunner {
 
   get report(): BackupReport {
     const { plan, logMs, wallTime } = this.#options
-    const { history, isListed, newestMs, hasGap, isRunning, attempts } = this.#backups
+    const { history, isListed, newestMs, surplus, hasGap, isRunning, attempts } = this.#backups
     const { untilMs } = this.archiver
     const nowMs = this.#isLeading ? logMs() : null
     const work =
       nowMs === null
         ? null
         : {
-            ...{ hasGap, isRunning, silentMs: this.#silentMs(), damaged: this.#scrubber.damaged.size },
+            ...{
+              surplus,
+              hasGap,
+              isRunning,
+              silentMs: this.#silentMs(),
+              damaged: this.#scrubber.damaged.size,
+            },
             ledMs: nowMs - this.#leadsSinceMs,
             newestMs: isListed ? (newestMs ?? 0) : null,
             archivedMs: untilMs && (wallTime.whenShown(untilMs, nowMs) ?? nowMs),

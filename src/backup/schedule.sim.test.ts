@@ -218,6 +218,21 @@ describe('a place that does not work', () => {
     assert.equal(fixture.ids().length, 1)
   })
 
+  test('that removes no backups is not called healthy after a restart of all nodes', () => {
+    const fixture = new BackupScheduleFixture({ keep: 1 })
+    const { machines } = fixture.cluster
+    fixture.isLocked = true
+    fixture.pass(EVERY_MS + LATE_MS)
+    assert.deepEqual(statesOf(fixture), ['failing'])
+    for (const machine of machines) machine.kill()
+    for (const machine of machines) machine.start()
+    fixture.pass(8_000)
+    assert.deepEqual(statesOf(fixture), ['unknown'])
+    fixture.isLocked = false
+    fixture.pass(EVERY_MS)
+    assert.deepEqual(statesOf(fixture), ['healthy'])
+  })
+
   test('is tried again, told once and counted; clients notice nothing', () => {
     const fixture = new BackupScheduleFixture()
     const { cluster } = fixture

@@ -84,7 +84,7 @@ function Schedule({ status, keep }: { status: BackupStatus; keep: number | undef
       <Tiles
         of={[
           ['State', STATES[state], isRunning ? 'running' : ''],
-          since('Last success', lastMs, 'ago'),
+          since(state === 'unknown' ? 'Last known success' : 'Last success', lastMs, 'ago'),
           archivedMs === null
             ? ['Log archive', everyMs === 0 ? NONE : 'Off']
             : since('Log archive', archivedMs, 'behind'),

@@ -50,6 +50,8 @@ export class BackupScheduleFixture {
   isKeyFileHanging = false
   /** Listing the destination fails. */
   isRefusing = false
+  /** Removing a backup fails. */
+  isLocked = false
 
   constructor({
     isOwn = false,
@@ -70,6 +72,11 @@ export class BackupScheduleFixture {
       const list = target.list.bind(target)
       target.list = (prefix, done) =>
         this.isRefusing ? process.defer(() => done(new Error('refused'), [])) : list(prefix, done)
+      const remove = target.remove.bind(target)
+      target.remove = (name, done) =>
+        this.isLocked && idOfBackup(name) !== null
+          ? process.defer(() => done(new Error('locked')))
+          : remove(name, done)
       const open: BackupPlan['open'] = (done) =>
         process.defer(() => {
           if (postponed !== null) postponed.push(() => open(done))
