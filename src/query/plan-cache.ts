@@ -71,7 +71,7 @@ export type PlannedCall = Pick<
   StatementCall,
   'parsed' | 'parameters' | 'definitions' | 'namespace' | 'environment' | 'actor'
 > &
-  Partial<Pick<StatementCall, 'tables' | 'transaction' | 'session'>>
+  Partial<Pick<StatementCall, 'tables' | 'transaction' | 'session' | 'control'>>
 
 export interface BoundPlan<Plan> {
   readonly plan: Plan
@@ -102,8 +102,10 @@ function inputsOfCall(call: PlannedCall, meter?: Meter): StatementInputs {
   return inputsOf(call.parsed.literals, call.parameters, meter, call.environment, call.definitions)
 }
 
-function newestVersionOf(call: PlannedCall): object {
-  return visibleVersion({ definitions: newestSchemaOf(call), environment: call.environment })
+/** The schema that the call's privileges come from. After a pause, the actor may be older than the newest one. */
+function privilegesVersionOf(call: PlannedCall): object {
+  const definitions = call.actor.holders?.[0]?.privileges.definitions ?? newestSchemaOf(call)
+  return visibleVersion({ definitions, environment: call.environment })
 }
 
 export class PlanCache<Plan> {
@@ -154,8 +156,10 @@ export class PlanCache<Plan> {
    */
   *planAhead(call: PlannedCall, meter: Meter): Pauses<Plan> {
     // No budget counts an unfinished plan, so there is only one at a time.
-    do yield 'again'
-    while (this.#isPlanningAhead)
+    do {
+      yield 'again'
+      if (call.control?.failure) throw call.control.failure
+    } while (this.#isPlanningAhead)
     this.#isPlanningAhead = true
     try {
       const inputs = inputsOfCall(call, meter)
@@ -231,6 +235,8 @@ export class PlanCache<Plan> {
   *#plan(call: PlannedCall, inputs: StatementInputs): Pauses<Pick<CacheEntry<Plan>, 'plan' | 'roles'>> {
     let read: PolicyReader | null = policyReaderOf(call)
     let dependsOnRoles = false
+    // Privileges may change during a pause, and the plan must not pass for one that has seen that.
+    const version = privilegesVersionOf(call)
     const policyReader: PolicyReader = (table, views) => {
       dependsOnRoles = true
       return must(read, 'reader of policies')(table, views)
@@ -239,7 +245,7 @@ export class PlanCache<Plan> {
     yield* endPass(inputs)
     // The plan may keep its inputs, which must not keep the call in memory.
     read = null
-    const roles = dependsOnRoles ? { key: privilegeKey(call.actor), version: newestVersionOf(call) } : null
+    const roles = dependsOnRoles ? { key: privilegeKey(call.actor), version } : null
     return { plan, roles }
   }
 
@@ -261,7 +267,7 @@ export class PlanCache<Plan> {
       wasSerializable === isSerializable(call) &&
       isSameEnvironment(environment, call.environment) &&
       (roles === null ||
-        (roles.key === privilegeKey(call.actor) && roles.version === newestVersionOf(call))) &&
+        (roles.key === privilegeKey(call.actor) && roles.version === privilegesVersionOf(call))) &&
       fitsInputs(key, inputs, values) &&
       isCurrent?.(plan) !== false &&
       suits?.(plan, values, call) !== false

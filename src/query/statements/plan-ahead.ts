@@ -6,11 +6,13 @@
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ExecutableStatement, StatementCall } from '../call.ts'
+import type { RunControl } from '../runtime/run-control.ts'
 import type { StatementServices } from './services.ts'
 import { specOf } from './table.ts'
 
 interface PlanningExecutor {
   readonly services: StatementServices
+  readonly control: RunControl
   callOf(parsed: ExecutableStatement): StatementCall
 }
 
@@ -29,4 +31,6 @@ export function* planAhead(executor: PlanningExecutor, given: ExecutableStatemen
     if (!(error instanceof SqlFailure)) throw error
     yield 'again'
   }
+  // The attempt of a canceled statement would plan it after all, and without pauses.
+  if (executor.control.failure !== null) throw executor.control.failure
 }
