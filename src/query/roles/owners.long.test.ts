@@ -1,6 +1,7 @@
 /** Owners that do not exist or cannot be dropped, and what other roles may create and see. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { Account } from '../../engine/accounts/account.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
 
 const USER = "PASSWORD 'tea-for-two'"
@@ -125,4 +126,21 @@ test('F29: a failed schema change shows no value that FORCE ROW LEVEL SECURITY h
       assert.ok(hidden.startsWith(`["${state}"`) && !hidden.includes('secret'), `${text}: ${hidden}`)
       if (state === '22P02') assert.match(await failure(text, false), /^\["22P02","[^,]*secret/, text)
     }
+})
+
+test('F24: CREATE USER leaves the role of a live or restorable account alone', async (t) => {
+  const roles = await new RoleNode().run('root', `CREATE USER ann ${USER}`, 'CREATE TABLE t (id int)')
+  const { node } = roles
+  await roles.run('root', 'ALTER TABLE t OWNER TO ann')
+  await node.rows(`CREATE USER IF NOT EXISTS ann ${USER}; DROP USER ann; ALTER USER ann RESTORE`)
+  assert.equal(await roles.ask('root', OWNER), 'ann')
+  // The role gets its next login, and a stale read still shows the first.
+  const { accounts } = node.executor
+  const first = await new Promise<Account | null>((done) => accounts.read('ann', node.options(), done))
+  await node.rows('DROP USER ann')
+  await roles.run('root', 'ALTER ROLE ann LOGIN')
+  const readStale: typeof accounts.read = (_name, _options, done) => done(first, null)
+  t.mock.method(accounts, 'read', readStale)
+  await node.rows(`CREATE USER IF NOT EXISTS ann ${USER}`)
+  assert.equal(await roles.ask('root', OWNER), 'ann')
 })

@@ -7,7 +7,7 @@ import { type AccountDraft, nameProblem } from '../../api/accounts.ts'
 import { actorOf } from '../../api/actor.ts'
 import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
-import { type Account, newAccount, ownerOf } from '../../engine/accounts/account.ts'
+import { type Account, accountOf, newAccount, ownerOf } from '../../engine/accounts/account.ts'
 import { REPLICATION_LEVEL, ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
@@ -193,16 +193,16 @@ export const alterRole: RunnerOf<'alter role'> = function* (call, { name: writte
   const problem = nameProblem(name.text)
   if (problem !== null) throw new SqlFailure('INVALID_USER', [name.text, problem], name.at)
   const stored = yield* readAccount(host.accounts, name.text, call.options)
-  const accountOf = (before: Account | null): Account =>
+  const loginOf = (before: Account | null): Account =>
     before?.droppedMs === 0 ? before : { ...newAccount(name.text, before), hasOnlyGrants: true, isOn: false }
   const edit = (before: Account | null): AccountDraft => {
-    checkRank(accountOf(before), call.actor.role, name.at)
-    return withLogin(accountOf(before), options, call)
+    checkRank(loginOf(before), call.actor.role, name.at)
+    return withLogin(loginOf(before), options, call)
   }
   // This only finds the errors, while nothing has changed yet.
   edit(stored)
   const change = new AccessChange(withoutRecord(call))
-  change.put({ ...withAttributes(call, role, options), account: ownerOf(accountOf(stored)) })
+  change.put({ ...withAttributes(call, role, options), account: ownerOf(loginOf(stored)) })
   yield* change.propose(result)
   try {
     yield* changeAccount(call, name, edit)
@@ -272,7 +272,8 @@ export const createAccount: RunnerOf<'create user'> = function* (call, statement
   if (role?.account === undefined) return result
   try {
     const account = yield* readAccount(call.host.accounts, role.name, call.options)
-    if (account === null || ownerOf(account) === role.account) return result
+    // ALTER ROLE ties a role to its next account before that exists, and a stale read may show an earlier one.
+    if (account === null || account.incarnation <= accountOf(role.account).incarnation) return result
   } catch (thrown) {
     throw halfDone(call.host, thrown)
   }
@@ -289,9 +290,10 @@ function vacateName(
   return runAttempts({
     attempt: () => {
       const newest = { ...withoutRecord(call), definitions: call.tables.definitions }
-      const objects = vacatedName(newest.definitions, role.name).filter(
-        (one) => one.oid === role.oid && accepts(one),
-      )
+      // ALTER ROLE may have given it a new login meanwhile.
+      const now = newest.definitions.role(role.name)
+      const isSame = now?.oid === role.oid && now.account === role.account
+      const objects = isSame ? vacatedName(newest.definitions, role.name).filter(accepts) : []
       return objects.length === 0 ? result : new AccessChange(newest).propose(result, { objects })
     },
     restore: () => true,
