@@ -173,6 +173,8 @@ export interface StatementRun {
 export interface SqlConnection {
   /** For ReadyForQuery: outside a transaction block, in one, or in one that has failed. */
   readonly status: 'idle' | 'open' | 'failed'
+  /** The status does not show that one transaction has ended and the next has begun within a message. */
+  readonly endedTransactions: number
   readonly portals: PortalTable
   /** How long the client may take to send a message after ReadyForQuery; 0 if there is no limit. */
   readonly idleTimeoutMs: number

@@ -29,9 +29,12 @@ export interface SessionLock {
   readonly blockers: string | null
 }
 
+/** As in PostgreSQL, a transaction that has failed has no start time. It may still hold locks. */
+const TRANSACTION_TIME = 'coalesce(xact_start, state_change)'
 const SESSIONS = `SELECT pid::text, usename::text, datname::text, node, concat_ws(' at ', nullif(application_name, ''),
     host(client_addr)), state, wait_event_type,
-    (1000 * extract(epoch FROM clock_timestamp() - state_change))::text, query, query_start::text, xact_start::text
+    (1000 * extract(epoch FROM clock_timestamp() - state_change))::text, query, query_start::text,
+    ${TRANSACTION_TIME}::text
   FROM pg_catalog.pg_stat_activity
   WHERE state <> 'idle' AND backend_type = 'client backend' AND pid <> pg_backend_pid()
   ORDER BY xact_start, pid LIMIT ${ACTIVITY_ROWS}`
@@ -44,7 +47,7 @@ const SIGNALS = {
   cancel: `SELECT pg_cancel_backend(pid)::text FROM pg_catalog.pg_stat_activity
     WHERE pid = $1 AND state = 'active' AND query_start = $2`,
   terminate: `SELECT pg_terminate_backend(pid)::text FROM pg_catalog.pg_stat_activity
-    WHERE pid = $1 AND xact_start = $2`,
+    WHERE pid = $1 AND state <> 'idle' AND ${TRANSACTION_TIME} = $2`,
 }
 
 /** The oldest come first. */

@@ -27,6 +27,8 @@ export class ActivityTracker {
   readonly #wallOffsetMs: number
   readonly #connectedMs: number
   #transactionMs = 0
+  /** The number of transactions before the one that began at that time. */
+  #endedTransactions = 0
   #queryMs: number | null = null
   #stateMs: number
   #query = ''
@@ -41,13 +43,14 @@ export class ActivityTracker {
     this.#wallOffsetMs = clock.wallMs() - this.#connectedMs
   }
 
-  begin(text: string, nowMs: number, beginsTransaction: boolean): void {
+  begin(text: string, nowMs: number, sql: SqlConnection | null): void {
+    if (sql !== null) this.#followTransaction(sql)
     // A slice alone would keep the whole text in memory.
     this.#query = text.length <= QUERY_LENGTH ? text : Buffer.from(text.slice(0, QUERY_LENGTH)).toString()
     this.#isActive = true
     this.#queryMs = nowMs
     this.#stateMs = nowMs
-    if (beginsTransaction) this.#transactionMs = nowMs
+    if (sql?.status === 'idle') this.#transactionMs = nowMs
   }
 
   end(nowMs: number): void {
@@ -55,10 +58,15 @@ export class ActivityTracker {
     this.#stateMs = nowMs
   }
 
-  describe(
-    { status, applicationName, writeProgress, indexProgress }: SqlConnection,
-    copy: CopyProtocol | undefined,
-  ): BackendActivity {
+  /** As in PostgreSQL, a transaction that follows another within a message has begun with that message. */
+  #followTransaction({ endedTransactions }: SqlConnection): void {
+    if (endedTransactions !== this.#endedTransactions) this.#transactionMs = this.#queryMs ?? 0
+    this.#endedTransactions = endedTransactions
+  }
+
+  describe(sql: SqlConnection, copy: CopyProtocol | undefined): BackendActivity {
+    const { status, applicationName, writeProgress, indexProgress } = sql
+    this.#followTransaction(sql)
     const wall = (monotonicMs: number): number => monotonicMs + this.#wallOffsetMs
     const state = this.#isActive ? 'active' : idleState(status)
     return {

@@ -244,7 +244,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.lastCommand = isWrite === null ? 'query' : 'execute'
     this.#isWrite = isWrite ?? !gate.isReadOnlySql(text)
     this.#startedAtMs = this.lastActiveMs
-    this.#activity.begin(text, this.#startedAtMs, this.#sql?.status === 'idle')
+    this.#activity.begin(text, this.#startedAtMs, this.#sql)
     // A read sends the cluster nothing of its size, and may run for long.
     this.#inFlightBytes = this.#isWrite ? bytes : 0
     this.#inFlight = gate.inFlight.addStatement(this.principal, this.#inFlightBytes)

@@ -57,6 +57,10 @@ export class ConnectionSession implements SqlConnection {
     return this.#state.block.status
   }
 
+  get endedTransactions(): number {
+    return this.#state.block.ended
+  }
+
   get applicationName(): string {
     return this.#state.session.setting('application_name') ?? ''
   }

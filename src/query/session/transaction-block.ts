@@ -52,6 +52,8 @@ const MODES = ['transaction_isolation', 'transaction_read_only', 'transaction_de
 export class TransactionBlock {
   /** It is `idle` in an implicit transaction too. */
   status: SqlConnection['status'] = 'idle'
+  /** The number of transactions that have ended. */
+  ended = 0
   readonly portals: Portals
   #committedFunctions: TemporaryFunctions
   readonly #deps: BlockDeps
@@ -179,6 +181,7 @@ export class TransactionBlock {
     listener.endTransaction(isCommitted)
     if (isCommitted) this.#committedFunctions = session.temporaryRoutines
     else session.temporaryRoutines = this.#committedFunctions
+    this.ended++
     this.status = 'idle'
   }
 
