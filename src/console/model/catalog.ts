@@ -54,7 +54,6 @@ export interface NamedDefinition {
 }
 
 export interface Relation extends RelationName {
-  /** Only administrators can tell a stream table from a user table. */
   readonly kind: 'table' | 'user table' | 'stream table' | 'partitioned table' | 'view' | 'materialized view'
   readonly comment: string | null
   readonly query: string | null
@@ -103,7 +102,7 @@ const RELATION = `SELECT c.oid::text, c.relkind::text, obj_description(c.oid, 'p
     CASE WHEN c.relkind IN ('v', 'm') THEN pg_get_viewdef(c.oid, true) END, pg_table_size(c.oid)::text,
     has_table_privilege(c.oid, 'SELECT')::text, has_table_privilege(c.oid, 'DELETE')::text,
     row_security_active(c.oid)::text, (SELECT rolsuper::text FROM pg_catalog.pg_roles WHERE rolname = current_user),
-    c.relispartition::text,
+    c.relispartition::text, (pg_relation_is_updatable(c.oid, false) & 4 <> 0)::text,
     CASE WHEN NOT c.relrowsecurity THEN 'off' WHEN c.relforcerowsecurity THEN 'forced' ELSE 'on' END
   FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
   WHERE n.nspname = $1 AND c.relname = $2 AND c.relkind IN ('r', 'p', 'v', 'm')`
@@ -189,6 +188,11 @@ function linksQuery(own: [table: string, numbers: string], other: [table: string
     WHERE k.${own[0]} = $1 AND k.contype = 'f' ORDER BY 2, 3, 1`
 }
 
+/** Metrics, system tables and some links call the default database `kvorum`. */
+export function shownDatabase(name: string): string {
+  return name === 'kvorum' ? MAIN_DATABASE : name
+}
+
 export async function readDatabases(run: RunText): Promise<string[]> {
   const rows = await run({ sql: 'SELECT datname::text FROM pg_catalog.pg_database ORDER BY 1', params: [] })
   return rows.map(([name]) => String(name))
@@ -228,7 +232,7 @@ export async function readRelation(
   const [found] = await run({ sql: RELATION, params: [schema, table] })
   if (found === undefined) return null
   const [oid = null, relkind, comment = null, query = null, size, ...flags] = found
-  const [mayReadAll, mayDelete, isUnderPolicies, isAdministrator, isPartition, rowSecurity] = flags
+  const [mayReadAll, mayDelete, isUnderPolicies, isAdministrator, isPartition, isUpdatable, rowSecurity] = flags
   const about = (sql: string) => run({ sql, params: [oid] })
   const namespace = database === MAIN_DATABASE ? schema : `${database}.${schema}`
   const names = [namespace, table, namespace === 'public' ? 'default' : namespace]
@@ -258,7 +262,8 @@ export async function readRelation(
     isAdministrator === 'true' ? run({ sql: TABLE_TYPE, params: names }) : [],
   ])
   // Other accounts are not told the size of a table that holds the rows of several users, or that has policies.
-  const type = kinds[0]?.[0] ?? (size === null && isUnderPolicies !== 'true' ? 'user' : 'shared')
+  const perUser = isUpdatable === 'true' ? 'user' : 'stream'
+  const type = kinds[0]?.[0] ?? (size === null && isUnderPolicies !== 'true' ? perUser : 'shared')
   const named = ([name, definition]: readonly CellValue[]) => ({
     name: `${name}`,
     definition: `${definition}`,

@@ -1,6 +1,6 @@
 /** What takes disk space, from system.sizes, under the names that psql shows. */
 
-import { locateNamespace, MAIN_DATABASE, type RunText } from './catalog.ts'
+import { locateNamespace, type RunText, shownDatabase } from './catalog.ts'
 
 /** The namespace `default` is the schema `public`, unless another namespace has that name. */
 const SIZES = `SELECT kind, database_name, namespace_id, name, table_name, bytes::text,
@@ -16,11 +16,6 @@ export interface SizeRow {
   readonly table: string | null
   /** Null if it depends on a shard that does not answer. */
   readonly bytes: number | null
-}
-
-/** Metrics and system tables call the default database `kvorum`. */
-export function shownDatabase(name: string): string {
-  return name === 'kvorum' ? MAIN_DATABASE : name
 }
 
 export async function readSizes(run: RunText): Promise<SizeRow[]> {

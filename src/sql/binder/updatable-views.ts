@@ -125,6 +125,7 @@ export function possibleWrites(
   withTriggers: boolean,
   columns?: readonly number[],
 ): number {
+  if (relation?.kind === 'stream') return WRITE_BITS.insert | WRITE_BITS.delete
   if (relation?.kind !== 'view')
     return relation !== null && isTable(relation) && !isMaterialized(relation) ? ALL_WRITES : 0
   const found = known.get(relation) ?? analyze(relation, around)

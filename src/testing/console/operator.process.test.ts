@@ -112,6 +112,12 @@ describe("the console's pages for an operator", { skip: skipWithoutBrowser }, ()
       (row) => /pg_catalog|information_schema|system\.|total_exec_time/.test(row) && !/\d s\b/.test(row),
     )
 
+  test('a link that calls the default database kvorum leads to postgres', async () => {
+    await visit.go('tables?db=kvorum&table=t')
+    await page.getByRole('link', { name: 'Structure' }).waitFor()
+    assert.equal(await page.getByLabel('Database').inputValue(), 'postgres')
+  })
+
   test("statistics and the slow log have the application's statements, and not those of the console", async () => {
     await client.command(['CONFIG', 'SET', 'slowlog-log-slower-than', 0])
     await client.command(['SLOWLOG', 'RESET'])

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ROOT } from '../../api/execute.ts'
 import { type RunText, readRelation } from '../../console/model/catalog.ts'
-import { accessNote, canDelete, readablePart } from '../../console/model/row-access.ts'
+import { accessNote, canDelete, canEdit, readablePart } from '../../console/model/row-access.ts'
 import { addRow, removeRows, saveRow } from '../../console/model/row-changes.ts'
 import { rowQueryOf } from '../../console/model/row-query.ts'
 import { readPage } from '../../console/model/rows.ts'
@@ -100,4 +100,17 @@ test('a change just before the statement is blamed on neither a policy nor the t
   }
   const missed = await saveRow(overtaken, relation, await first(), [['a', 'z']])
   assert.equal(missed?.message, 'Not saved: the row was changed after it was loaded.')
+})
+
+test('an account is not offered edits of a stream table', async () => {
+  const node = new SqlNode()
+  await node.rows(`CREATE USER ann WITH PASSWORD 'a long password'; CREATE USER TABLE own (id int PRIMARY KEY);
+    CREATE STREAM TABLE events (id int PRIMARY KEY) WITH (TTL_SECONDS = 60)`)
+  const run = textRunnerOn(node, await node.principalOf('ann'))
+  const shown = async (table: string) => {
+    const found = must(await readRelation(run, 'postgres', { schema: 'public', table }), table)
+    return [found.kind, found.columns.some((column) => canEdit(found, column))]
+  }
+  assert.deepEqual(await shown('own'), ['user table', true])
+  assert.deepEqual(await shown('events'), ['stream table', false])
 })

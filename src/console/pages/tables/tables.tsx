@@ -9,6 +9,7 @@ import {
   readHomeDatabase,
   readRelation,
   readRelations,
+  shownDatabase,
 } from '../../model/catalog.ts'
 import { accessNote } from '../../model/row-access.ts'
 import { displayText } from '../../text/bytes.ts'
@@ -38,7 +39,7 @@ export function Tables() {
   const [last] = useDraft<string>('database')
   // The page resumes the database chosen here or in SQL, but a link to a table always means the same table.
   const database = db ?? (table === undefined ? last : MAIN_DATABASE)
-  return database === null ? <Home /> : <Database database={database} />
+  return database === null ? <Home /> : <Database database={shownDatabase(database)} />
 }
 
 function Home() {
