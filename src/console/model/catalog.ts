@@ -232,7 +232,8 @@ export async function readRelation(
   const [found] = await run({ sql: RELATION, params: [schema, table] })
   if (found === undefined) return null
   const [oid = null, relkind, comment = null, query = null, size, ...flags] = found
-  const [mayReadAll, mayDelete, isUnderPolicies, isAdministrator, isPartition, isUpdatable, rowSecurity] = flags
+  const [mayReadAll, mayDelete, isUnderPolicies, isAdministrator, isPartition, isUpdatable, rowSecurity] =
+    flags
   const about = (sql: string) => run({ sql, params: [oid] })
   const namespace = database === MAIN_DATABASE ? schema : `${database}.${schema}`
   const names = [namespace, table, namespace === 'public' ? 'default' : namespace]
