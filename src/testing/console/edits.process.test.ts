@@ -80,6 +80,7 @@ describe('edits in the console', { skip: skipWithoutBrowser }, () => {
   })
   testCancel()
   testCollections()
+  testKeys()
   testLongValues()
   testFailover()
 })
@@ -164,6 +165,26 @@ function testCollections(): void {
       assert.equal(await redis('EXISTS', key), 0)
       await close()
     }
+  })
+}
+
+function testKeys(): void {
+  test('a key that was deleted and created again is not deleted', async () => {
+    await redis('RPUSH', 'again', 'old')
+    await openKey('again')
+    await press('Delete')
+    await field('Name').fill('again')
+    await redis('DEL', 'again')
+    await redis('RPUSH', 'again', 'new')
+    await press('Delete')
+    await sees('Not deleted: the key')
+    await close()
+    await page.getByLabel('Elements').getByText('new').waitFor()
+    await press('Delete')
+    await field('Name').fill('again')
+    await redis('RPUSH', 'again', 'more')
+    await close('Delete')
+    assert.equal(await redis('EXISTS', 'again'), 0)
   })
 }
 

@@ -75,6 +75,51 @@ async function tour(user: string, refused: readonly string[]): Promise<void> {
   await visit.end()
 }
 
+async function editWithoutScripts(): Promise<void> {
+  await using root = await connect(originOf(cluster.node(0)), { password: PASSWORD, timeoutMs: 100_000 })
+  const redis = (text: string) => root.command(text.split(' '))
+  await root.command(['ACL', 'SETUSER', 'plain', 'on', `>${PASSWORD}`, '~*', '+@read', '+@write'])
+  visit = await ConsoleDriver.begin(browser, cluster)
+  page = visit.page
+  await visit.logIn(PASSWORD, 'plain')
+  const dialog = page.getByRole('dialog')
+  const submit = (name: string) => dialog.getByRole('button', { name, exact: true }).click()
+  for (const [key, name, put, add] of [
+    ['hash', 'f', 'HSET hash f #', ['field', 'Field']],
+    ['zset', 'm', 'ZADD zset #.1 m', ['member', 'Score']],
+    ['stream', '1-1', 'XADD stream 1-1 f #', null],
+  ] as const) {
+    await redis(put.replace('#', '1'))
+    await visit.go(`keys?key=${key}`)
+    await press(`Remove ${name}`)
+    await field('Name').fill(name)
+    await redis(`DEL ${key}`)
+    await redis(put.replace('#', '2'))
+    await submit('Remove')
+    await sees('Not removed: the')
+    await submit('Cancel')
+    await page.getByLabel('Elements').getByText('2').waitFor()
+    if (add !== null) {
+      await press(`Add ${add[0]}`)
+      await dialog.getByLabel(add[1], { exact: true }).fill('3')
+      await submit('Save')
+      await sees(`2 ${add[0]}s`)
+    }
+    await press(`Remove ${name}`)
+    await field('Name').fill(name)
+    await submit('Remove')
+    await button(`Remove ${name}`).waitFor({ state: 'detached' })
+    if (add === null) continue
+    await press(`Add ${add[0]}`)
+    await dialog.getByLabel(add[1], { exact: true }).fill('4')
+    await redis(`DEL ${key}`)
+    await submit('Save')
+    await sees('Not added: the key was deleted')
+    await submit('Cancel')
+  }
+  await visit.end()
+}
+
 const REFUSED = ['Keys', 'Sizes', 'Accounts', 'Backups', 'Slow commands', 'Clients']
 
 describe('the console for each kind of role', { skip: skipWithoutBrowser }, () => {
@@ -156,4 +201,6 @@ describe('the console for each kind of role', { skip: skipWithoutBrowser }, () =
     await press('Cancel')
     await tour('tenant', REFUSED)
   })
+
+  test('an account without EVAL adds and removes elements, unless they have changed', editWithoutScripts)
 })

@@ -1,8 +1,10 @@
 /**
  * Paging and editing of each collection type. An element is replaced or removed only if it is unchanged since it was
  * read, and added only if its key still exists. Where no command does that, a script compares and writes atomically.
+ * An account without EVAL compares and writes in two commands, between which another client can write.
  */
 import { randomId } from '../../../client/link/bytes.ts'
+import { hasCode } from '../../../client/link/error.ts'
 import type { Key, Word } from '../../../client/web.ts'
 import { bytesOf, editableText, previewText } from '../../text/bytes.ts'
 
@@ -56,6 +58,11 @@ export interface CollectionEditor {
   readonly append?: (key: Key, element: Element) => Word[]
   readonly change?: (key: Key, old: Element, value: string) => Word[]
   readonly remove: (key: Key, old: SeenElement) => Word[]
+  /** What `remove` does, for an account that may not run its script. */
+  readonly plainRemove?: {
+    readonly isUnchanged: (ask: RunCommand, key: Key, old: SeenElement) => Promise<boolean>
+    readonly command: string
+  }
 }
 
 // A script that is denied halfway is not rolled back, so each first tries its last command as a no-op.
@@ -113,6 +120,13 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
     create: (key, { name, value }) => ['HSETNX', key, bytesOf(name), bytesOf(value)],
     change: script(SET_FIELD),
     remove: script(REMOVE_FIELD),
+    plainRemove: {
+      isUnchanged: async (ask, key, { name, value }) => {
+        const now = await ask<Key | null>(['HGET', key, bytesOf(name)])
+        return now !== null && editableText(now, true) === value
+      },
+      command: 'HDEL',
+    },
   },
   list: {
     noun: 'item',
@@ -159,6 +173,13 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
     create: (key, { name, value }) => ['ZADD', key, 'NX', value.trim(), bytesOf(name)],
     change: (key, old, value) => script(SET_SCORE)(key, old, value.trim()),
     remove: script(REMOVE_SCORED),
+    plainRemove: {
+      isUnchanged: async (ask, key, { name, value }) => {
+        const now = await ask<number | string | null>(['ZSCORE', key, bytesOf(name)])
+        return now === value || now === Number(value)
+      },
+      command: 'ZREM',
+    },
   },
   stream: {
     noun: 'entry',
@@ -182,6 +203,13 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
     create: (key, { name, value }) => ['XADD', key, '*', bytesOf(name), bytesOf(value)],
     append: (key, { name, value }) => ['XADD', key, 'NOMKSTREAM', '*', bytesOf(name), bytesOf(value)],
     remove: (key, { name, words = [] }) => ['EVAL', REMOVE_ENTRY, 1, key, name, ...words.map(bytesOf)],
+    plainRemove: {
+      isUnchanged: async (ask, key, { name, words }) => {
+        const [[, now] = []] = await ask<[string, Key[]][]>(['XRANGE', key, name, name])
+        return JSON.stringify(now?.map((word) => editableText(word))) === JSON.stringify(words)
+      },
+      command: 'XDEL',
+    },
   },
 }
 
@@ -192,9 +220,29 @@ export async function addElement(
   key: Key,
   element: Element,
 ): Promise<void> {
-  const reply = await ask(append?.(key, element) ?? ['EVAL', IF_KEY_EXISTS, 1, key, ...create(key, element)])
+  const words = create(key, element)
+  const reply = append
+    ? await ask(append(key, element))
+    : await ask(['EVAL', IF_KEY_EXISTS, 1, key, ...words]).catch(async (error) => {
+        if (!hasCode(error, 'FORBIDDEN')) throw error
+        return (await ask(['EXISTS', key])) === 0 ? null : ask(words)
+      })
   if (reply === 0 && append === undefined) throw new Error(`This ${noun} already exists`)
   if (!reply) throw new Error('Not added: the key was deleted or has expired')
+}
+
+/** Returns 0 if the element has changed. */
+export function removeElement(
+  ask: RunCommand,
+  { remove, plainRemove }: CollectionEditor,
+  key: Key,
+  old: SeenElement,
+): Promise<unknown> {
+  return ask(remove(key, old)).catch(async (error) => {
+    if (plainRemove === undefined || !hasCode(error, 'FORBIDDEN')) throw error
+    const { isUnchanged, command } = plainRemove
+    return (await isUnchanged(ask, key, old)) ? ask([command, key, bytesOf(old.name)]) : 0
+  })
 }
 
 function entryOf(id: string, fields: readonly ElementRow[]): ElementRow {

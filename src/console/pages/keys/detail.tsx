@@ -10,7 +10,7 @@ import { hrefWith, setParams } from '../../ui/route.ts'
 import { COLLECTIONS } from './collections.ts'
 import { ConsumerGroups } from './consumer-groups.tsx'
 import { Elements } from './elements.tsx'
-import { type KeyRef, type LoadedKey, readItem, typeOf } from './item.ts'
+import { deleteItem, type KeyRef, type LoadedKey, readItem, typeOf } from './item.ts'
 import type { KeyRow } from './key-list.ts'
 import { StrandedEdit, Value } from './value.tsx'
 
@@ -28,13 +28,15 @@ export function Detail({ keyRef, changes, onRead }: DetailProps) {
   const [asked, setAsked] = useState<'lifetime' | 'delete' | null>(null)
   const [seenChanges] = useState(changes)
   const { value: item, reload } = loaded
-  const close = (): void => setAsked(null)
+  const close = (): void => {
+    setAsked(null)
+    reload()
+  }
   useEffect(() => void (changes !== seenChanges && reload()), [changes])
   useEffect(() => {
     if (item !== undefined) onRead(item && { name, type: typeOf(item), endsAtMs: item.endsAtMs })
   }, [item])
-  const remove = async (signal: AbortSignal): Promise<void> => {
-    await clientOf(keyRef.database).delete(bytesOf(name), { signal })
+  const onDeleted = (): void => {
     onRead(null)
     setParams({ key: undefined })
   }
@@ -58,20 +60,8 @@ export function Detail({ keyRef, changes, onRead }: DetailProps) {
       </header>
       {item !== undefined && (item === null || typeOf(item) !== 'string') && <StrandedEdit keyRef={keyRef} />}
       <Shown of={loaded}>{(found) => <Content keyRef={keyRef} item={found} reload={reload} />}</Shown>
-      {asked === 'lifetime' && item && (
-        <TtlDialog keyRef={keyRef} item={item} onClose={close} onDone={reload} />
-      )}
-      {asked === 'delete' && (
-        <ConfirmDialog
-          title="Delete a key"
-          name={name}
-          submitLabel="Delete"
-          onClose={close}
-          onSubmit={remove}
-        >
-          The key and its contents will be deleted. They can be recovered only from a backup.
-        </ConfirmDialog>
-      )}
+      {asked === 'lifetime' && item && <TtlDialog keyRef={keyRef} item={item} onClose={close} />}
+      {asked === 'delete' && <DeleteDialog keyRef={keyRef} item={item} onClose={close} onDone={onDeleted} />}
     </section>
   )
 }
@@ -128,17 +118,35 @@ function Facts({ item }: { item: LoadedKey }) {
   )
 }
 
-function TtlDialog({
-  keyRef,
-  item,
-  onClose,
-  onDone,
-}: {
-  keyRef: KeyRef
-  item: LoadedKey
-  onClose: () => void
-  onDone: () => void
-}) {
+interface DeleteProps {
+  readonly keyRef: KeyRef
+  readonly item: LoadedKey | null | undefined
+  readonly onClose: () => void
+  readonly onDone: () => void
+}
+
+function DeleteDialog({ keyRef, item, onClose, onDone }: DeleteProps) {
+  // The page behind the dialog goes on following the key.
+  const [createRevision] = useState(item?.create_revision ?? 0)
+  const remove = async (signal: AbortSignal): Promise<void> => {
+    if (!(await deleteItem(keyRef, createRevision, signal)))
+      throw new Error('Not deleted: the key was deleted and created again after it was loaded')
+    onDone()
+  }
+  return (
+    <ConfirmDialog
+      title="Delete a key"
+      name={keyRef.name}
+      submitLabel="Delete"
+      onClose={onClose}
+      onSubmit={remove}
+    >
+      The key and its contents will be deleted. They can be recovered only from a backup.
+    </ConfirmDialog>
+  )
+}
+
+function TtlDialog({ keyRef, item, onClose }: { keyRef: KeyRef; item: LoadedKey; onClose: () => void }) {
   const [left] = useState(item.endsAtMs === null ? '' : span(item.endsAtMs - Date.now()))
   const [text, setText] = useState(left)
   const save = async (signal: AbortSignal): Promise<void> => {
@@ -147,7 +155,6 @@ function TtlDialog({
     const ttlMs = parseTtl(text)
     const isChanged = await clientOf(keyRef.database).expire(bytesOf(keyRef.name), ttlMs, { signal })
     if (!isChanged && ttlMs !== null) throw new Error('The TTL was not set: the key no longer exists')
-    onDone()
   }
   return (
     <FormDialog title="Set TTL" submitLabel="Set" onClose={onClose} onSubmit={save}>

@@ -14,6 +14,7 @@ import {
   type CollectionEditor,
   type Element,
   type ElementRow,
+  removeElement,
   type SeenElement,
   SHOWN_CHARACTERS,
 } from './collections.ts'
@@ -156,7 +157,7 @@ interface TaskProps extends Omit<ElementsProps, 'revision' | 'type'> {
 }
 
 function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) {
-  const { noun, asked, change, remove } = collection
+  const { noun, asked, change } = collection
   const key = bytesOf(keyRef.name)
   const seen = { name: task.name, value: task.old, words: task.words }
   // Reload the key only on close: if it is gone, the dialog would vanish with its input and its error.
@@ -168,8 +169,8 @@ function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) 
     (signal: AbortSignal) =>
     <T,>(words: readonly Word[]): Promise<T> =>
       clientOf(keyRef.database).command<T>(words, { signal })
-  const give = async (signal: AbortSignal, words: readonly Word[], refusal: string): Promise<void> => {
-    if ((await asker(signal)(words)) === 0)
+  const check = async (reply: Promise<unknown>, refusal: string): Promise<void> => {
+    if ((await reply) === 0)
       throw new Error(`${refusal}: the ${noun} was changed or removed after it was loaded`)
   }
   if (task.kind === 'remove') {
@@ -179,7 +180,7 @@ function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) 
         name={task.name}
         submitLabel="Remove"
         onClose={onClose}
-        onSubmit={(signal) => give(signal, remove(key, seen), 'Not removed')}
+        onSubmit={(signal) => check(removeElement(asker(signal), collection, key, seen), 'Not removed')}
       >
         This removes the {noun} from <Text of={keyRef.name} max={100} />
         {task.old === '' ? '.' : ': '}
@@ -193,7 +194,7 @@ function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) 
   const submit = (signal: AbortSignal): Promise<void> =>
     isNew
       ? addElement(asker(signal), collection, key, task)
-      : give(signal, change(key, seen, task.value), 'Not saved')
+      : check(asker(signal)(change(key, seen, task.value)), 'Not saved')
   return (
     <FormDialog
       title={isNew ? `Add ${noun}` : `Edit ${noun} ${task.name.slice(0, 100)}`}

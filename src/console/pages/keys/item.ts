@@ -61,6 +61,23 @@ export async function putItem(
   ).succeeded
 }
 
+/** Returns false, and deletes nothing, if another key has taken the name since `createRevision`. */
+export async function deleteItem(
+  { database, name }: KeyRef,
+  createRevision: number,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const key = keyJson(bytesOf(name))
+  const body = JSON.stringify({
+    compare: [{ ...key, create_revision: createRevision }],
+    then: [{ op: 'delete', ...key }],
+    else: [{ op: 'get', ...key, metadata_only: true }],
+  })
+  const request = { path: `/v1/txn?db=${database}`, body, kind: 'once' } as const
+  const { succeeded, results } = await linkTo(database).ask<Reply>(request, { signal })
+  return succeeded || !results[0]?.item
+}
+
 export function bytesIn({ value, value_base64 = '' }: ItemJson): Uint8Array {
   return value === undefined ? fromBase64(value_base64) : utf8(value)
 }
