@@ -64,8 +64,12 @@ export function withoutPasswords(sql: string): string {
 
 /** For storage, which outlasts the page: a statement that mentions a secret loses all its literals and comments. */
 export function withoutSecrets(sql: string): string {
-  if (!MENTIONS_SECRET.test(sql)) return sql
-  const ends = tokensOf(sql).flatMap(({ text, at }) => (text === ';' ? [at] : []))
+  const mention = sql.search(MENTIONS_SECRET)
+  if (mention < 0) return sql
+  const ends = tokensOf(`${sql}\n;`).flatMap(({ text, at }) => (text === ';' ? [at] : []))
+  // A quote that is still open turns the strings after it inside out, so that a secret would look like a name.
+  if (ends.at(-1) !== sql.length + 1)
+    return `${sql.slice(0, (ends.findLast((at) => at < mention) ?? -1) + 1)}\n…`
   const statements = [0, ...ends].map((start, at) => sql.slice(start, ends[at]))
   return statements.map((text) => (MENTIONS_SECRET.test(text) ? withoutLiterals(text) : text)).join('')
 }

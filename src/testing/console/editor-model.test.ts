@@ -10,6 +10,9 @@ test('no secret reaches storage, however it is written or half written', () => {
   const texts = [
     "ALTER ROLE a PASSWORD /* hush */ E'hush\\'; hush'",
     "ALTER ROLE a PASSWORD 'hush; hush",
+    "SELECT md5('hush') AS password, 'unfinished",
+    "SELECT 'unfinished; ALTER ROLE a PASSWORD 'hush'",
+    `SELECT "unfinished; SELECT crypt('hush', '')`,
     'ALTER ROLE a PASSWORD hush',
     'CREATE USER a WITH PASSWORD "hush"',
     "CREATE USER a WITH PASSWORD 'a'\n'hush'",
