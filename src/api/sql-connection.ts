@@ -187,6 +187,8 @@ export interface SqlConnection {
   readonly usesOwnShard: boolean
   /** The settings to send as ParameterStatus: all of them at first, then those that have changed. */
   takeChangedSettings(): readonly (readonly [name: string, value: string])[]
+  /** Whether it has settings, temporary objects, advisory locks or channels that it lacked at the first call. */
+  hasOwnState(): boolean
   /** The next notification to send. Call it only between transactions: before ReadyForQuery, or while idle after it. */
   takeNotification(): ChannelNotification | null
 

@@ -1,13 +1,15 @@
 /**
  * The protocol between the console's SQL editor and its node. The session is a WebSocket whose binary messages carry
- * PostgreSQL's protocol from after the login, and whose text messages are the JSON objects below.
+ * PostgreSQL's protocol from after the login, and whose text messages are an EditorControl as JSON.
  */
 
 export const EDITOR_SESSION_PATH = '/console/sql'
 export const EDITOR_OUTLINE_PATH = '/console/outline'
 
-/** The node's first message: the names of the built-in types by OID. */
-export type EditorGreeting = Readonly<Record<number, string>>
+/** The ParameterStatus before each RowDescription: the names of its types, as a JSON array. */
+export const EDITOR_TYPES = 'kvorum_column_types'
+/** The ParameterStatus before each ReadyForQuery: `on` if a new session would differ from this one, or `off`. */
+export const EDITOR_STATE = 'kvorum_session_state'
 
 export interface EditorControl {
   /** Cancels the running statement, like a CancelRequest. */
@@ -25,8 +27,6 @@ export interface StatementOutline {
   readonly kind: string
   /** The names of what it drops, truncates, deletes from, or updates without a condition. */
   readonly destroys: readonly string[]
-  /** It changes what later statements mean: by a setting, a role or a temporary object. */
-  readonly changesSession: boolean
   /** The name in PREPARE or EXECUTE. What a PREPARE `destroys` is destroyed only by that EXECUTE. */
   readonly prepared?: string
 }

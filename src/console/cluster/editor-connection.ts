@@ -6,8 +6,9 @@ import { limits } from '../../protocol/limits.ts'
 import {
   EDITOR_OUTLINE_PATH,
   EDITOR_SESSION_PATH,
+  EDITOR_STATE,
+  EDITOR_TYPES,
   type EditorControl,
-  type EditorGreeting,
   type TextOutline,
 } from '../../protocol/sql-editor.ts'
 import { cellOfText, type EditorResult, textColumn } from '../model/editor-result.ts'
@@ -25,6 +26,7 @@ import { type ConsoleDialect, TIMEOUT_MS } from './sql.ts'
 export type TransactionStatus = 'idle' | 'open' | 'failed'
 
 const STATUSES: Readonly<Record<string, TransactionStatus>> = { I: 'idle', T: 'open', E: 'failed' }
+const KEPT_NOTIFICATIONS = 20
 const NO_COPY_INPUT = 'the editor cannot send data; use psql or kvorum import'
 const NOT_CONNECTED = 'cannot open a WebSocket to the node; a proxy must forward upgrades on /console/sql'
 
@@ -89,30 +91,33 @@ interface ConnectionEvents {
 /** One statement may be in progress at a time. */
 export class EditorConnection {
   status: TransactionStatus = 'idle'
+  /** The newest first. */
+  readonly notifications: ServerReport[] = []
+  /** The last value of each ParameterStatus. */
+  readonly #parameters = new Map<string, string>()
   /** Resolves with null once it takes statements, or with the reason why it never will. */
   readonly opened: Promise<ServerReport | null>
   readonly #socket: WebSocket
   readonly #events: ConnectionEvents
   readonly #stopRenewing: () => void
-  #types: EditorGreeting = {}
   #key: EditorControl['cancel']
-  /** That of the last statement, which also gets the notifications that arrive after it. */
+  /** That of the last statement. */
   #result: EditorResult | null = null
   #answer: ((error: ServerReport | null) => void) | null = null
   #isClosed = false
 
   constructor(database: string, events: ConnectionEvents) {
     const origin = location.origin.replace(/^http/, 'ws')
-    const socket = new WebSocket(`${origin}${EDITOR_SESSION_PATH}?${new URLSearchParams({ database })}`)
+    const query = new URLSearchParams({ database, user: session.value?.user ?? '' })
+    const socket = new WebSocket(`${origin}${EDITOR_SESSION_PATH}?${query}`)
     this.#socket = socket
     this.#events = events
     this.opened = new Promise((resolve) => {
       this.#answer = resolve
     })
     socket.binaryType = 'arraybuffer'
-    socket.onmessage = ({ data }: MessageEvent<string | ArrayBuffer>) => {
-      if (typeof data === 'string') this.#types = JSON.parse(data)
-      else for (const message of messagesIn(data)) this.#receive(message)
+    socket.onmessage = ({ data }: MessageEvent<ArrayBuffer>) => {
+      for (const message of messagesIn(data)) this.#receive(message)
       events.onChange()
     }
     socket.onclose = ({ reason }) =>
@@ -126,6 +131,11 @@ export class EditorConnection {
 
   get processId(): number | undefined {
     return this.#key?.processId
+  }
+
+  /** During an upgrade, the node of the account's shard may not say. */
+  get hasSettings(): boolean {
+    return this.#result !== null && this.#parameters.get(EDITOR_STATE) !== 'off'
   }
 
   /** Never rejects: an error becomes part of the result. */
@@ -166,6 +176,7 @@ export class EditorConnection {
   #receive(message: BackendMessage): void {
     const result = this.#result
     if (message.type === 'K') this.#key = { processId: message.int32(), secret: message.int32() }
+    else if (message.type === 'S') this.#parameters.set(message.string(), message.string())
     else if (message.type === 'Z') {
       this.status = STATUSES[message.text()] ?? 'idle'
       this.#finish(null)
@@ -173,16 +184,20 @@ export class EditorConnection {
       const report = message.report()
       if (report.severity === 'FATAL') this.#end(report, report.code === '08007')
       else if (result !== null) result.error = report
+    } else if (message.type === 'A') {
+      const text = `Process ${message.int32()} has notified the channel "${message.string()}"`
+      this.notifications.unshift({ severity: 'NOTIFY', code: '', message: text, detail: message.string() })
+      this.notifications.splice(KEPT_NOTIFICATIONS)
     } else if (result !== null) this.#addTo(result, message)
   }
 
   #addTo(result: EditorResult, message: BackendMessage): void {
     switch (message.type) {
-      case 'T':
-        result.columns = message
-          .columns()
-          .map(({ name, typeOid }) => textColumn(name, this.#types[typeOid] ?? ''))
+      case 'T': {
+        const types: string[] = JSON.parse(this.#parameters.get(EDITOR_TYPES) ?? '[]')
+        result.columns = message.columns().map((name, at) => textColumn(name, types[at] ?? ''))
         return
+      }
       case 'D':
         return result.addRow(message.size, () => {
           const texts = message.row()
@@ -193,12 +208,6 @@ export class EditorConnection {
         return
       case 'N':
         return result.addNotice(message.size, message.report())
-      case 'A': {
-        const [from, channel, payload] = [message.int32(), message.string(), message.string()]
-        const text = `Process ${from} has notified the channel "${channel}"`
-        const notice = { severity: 'NOTIFY', code: '', message: text, detail: payload }
-        return result.addNotice(message.size, notice)
-      }
       case 'G':
         return this.#send(textMessage('f', NO_COPY_INPUT))
       case 'H':

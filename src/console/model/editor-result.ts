@@ -48,7 +48,7 @@ export class EditorResult implements ResultSet {
   }
 }
 
-/** A column whose cells are in PostgreSQL's text form. `sqlType` is '' for a type that a user has defined. */
+/** A column whose cells are in PostgreSQL's text form. */
 export function textColumn(name: string, sqlType: string): Column {
   const kindOf = (type: string): string =>
     type === 'boolean' ? 'Boolean' : /^jsonb?$/.test(type) ? 'Json' : 'Text'

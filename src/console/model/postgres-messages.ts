@@ -13,6 +13,8 @@ export interface ServerReport {
 }
 
 const HEADER_BYTES = 5
+/** What follows the name of a column. */
+const COLUMN_BYTES = 18
 // Without the option, a value would lose a leading U+FEFF.
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
@@ -63,11 +65,12 @@ export class BackendMessage {
     return text
   }
 
-  /** RowDescription. */
-  columns(): { readonly name: string; readonly typeOid: number }[] {
+  /** The names in a RowDescription. */
+  columns(): string[] {
     return this.#list(() => {
       const name = this.string()
-      return { name, typeOid: this.#view.getUint32(this.#skip(18) + 6) }
+      this.#skip(COLUMN_BYTES)
+      return name
     })
   }
 

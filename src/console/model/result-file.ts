@@ -12,7 +12,7 @@ import { cellText } from './cell-text.ts'
 
 /** The types besides numbers that a spreadsheet has too. */
 const OTHER_VALUES: ReadonlySet<string> = new Set(['Boolean', 'Date', 'Time', 'Timestamp', 'DateTime'])
-const TEXT_OF_TIME = /^(date|time|timestamp)( with(out)? time zone)?$/
+const TEXT_OF_TIME = /^(date|time|timestamp)(\(\d\))?( with(out)? time zone)?$/
 
 export interface ResultSet {
   readonly columns: readonly Column[]

@@ -15,8 +15,13 @@ class EditorClient {
   readonly opened: Promise<string>
   readonly closed: Promise<string>
 
-  constructor(t: TestContext, node: ConsoleFixture, headers: Record<string, string>, autoPong = true) {
-    const socket = new WebSocket(node.origin + EDITOR_SESSION_PATH, { headers, autoPong })
+  constructor(
+    t: TestContext,
+    node: ConsoleFixture,
+    headers: Record<string, string>,
+    { autoPong = true, user = 'root' } = {},
+  ) {
+    const socket = new WebSocket(`${node.origin}${EDITOR_SESSION_PATH}?user=${user}`, { headers, autoPong })
     this.socket = socket
     this.closed = new Promise((resolve) => {
       socket.on('error', ({ message }) => resolve(message))
@@ -53,6 +58,8 @@ test('only a page of the node itself with its cookie gets a session or an outlin
   assert.match(await open({ cookie }), /response: 426/)
   assert.match(await open({ origin }), /^1008 /)
   assert.match(await open({ origin, cookie: cookie.replace(token, lookTicket) }), /^1008 /)
+  // Another tab may have replaced the cookie.
+  assert.match(await new EditorClient(t, node, { cookie, origin }, { user: 'ann' }).opened, /^1008 /)
   const body = { sql: 'SELECT 1', dialect: 'postgres' }
   assert.equal((await node.post(EDITOR_OUTLINE_PATH, body)).status, 401)
   assert.equal((await node.post(EDITOR_OUTLINE_PATH, body, { cookie })).status, 200)
@@ -84,7 +91,7 @@ test('it ends with the logout, and when pings get no answer', async (t) => {
   const node = await ConsoleFixture.open(t)
   const { cookie } = await node.logIn()
   const headers = { cookie, origin: node.origin }
-  const silent = new EditorClient(t, node, headers, false)
+  const silent = new EditorClient(t, node, headers, { autoPong: false })
   await silent.opened
   assert.match(await silent.wait(node, MINUTE_MS), /^1006/)
   const client = new EditorClient(t, node, headers)

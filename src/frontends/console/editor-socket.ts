@@ -7,10 +7,10 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { TLSSocket } from 'node:tls'
 import type { WebSocket } from 'ws'
+import { actorOf } from '../../api/actor.ts'
 import type { Timer } from '../../lib/clock.ts'
-import type { EditorControl, EditorGreeting } from '../../protocol/sql-editor.ts'
+import type { EditorControl } from '../../protocol/sql-editor.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
-import { builtinTypes, extensionTypes } from '../../sql/types/postgres/builtin-types.ts'
 import { localOf, peerOf } from '../connection/addresses.ts'
 import type { FrontendContext } from '../context.ts'
 import { MessageReader } from '../postgres/message-reader.ts'
@@ -21,6 +21,7 @@ const PING_MS = 10_000
 /** A browser answers pings even for a tab in the background, so one that misses this many is gone. */
 const MISSED_PINGS = 3
 const POLICY_VIOLATION = 1008
+const REPLACED = 'the login has been replaced by another'
 const APPLICATION_NAME = 'Kvorum SQL editor'
 
 export class EditorSocket {
@@ -69,20 +70,23 @@ export class EditorSocket {
   /** Calls `serve` if the cookie is valid, and otherwise closes the socket. */
   logIn(serve: (login: LoggedIn) => void): void {
     const { socket, url = '' } = this.#request
+    const query = new URL(url, 'http://node').searchParams
     this.#frontend.consoleSessions.authenticate(this.#request, (who) => {
       if (this.#stream.destroyed) return
       if ('code' in who) return this.#end(`the login was not accepted (${who.code})`)
+      // All tabs share the cookie, and this one may not have noticed yet that another has changed it.
+      if (actorOf(who.principal)?.user !== query.get('user')) return this.#end(REPLACED)
       this.#watch(who)
-      this.#webSocket.send(JSON.stringify(typeNames()))
       const { remoteAddress, remotePort } = socket
       serve({
-        database: new URL(url, 'http://node').searchParams.get('database') ?? DEFAULT_DATABASE,
+        database: query.get('database') ?? DEFAULT_DATABASE,
         settings: new Map([['application_name', APPLICATION_NAME]]),
         origin: {
           peer: peerOf(socket),
           local: localOf(socket),
           isSecure: socket instanceof TLSSocket,
           isRootOpen: !this.#frontend.hasPassword,
+          isEditor: true,
         },
         // A connection uses only the stream of its socket, and its address for the log.
         socket: Object.assign(this.#stream, { remoteAddress, remotePort }) as unknown as Socket,
@@ -116,7 +120,7 @@ export class EditorSocket {
       this.#isRenewing = false
       if ('code' in who || this.#stream.destroyed) return
       if (who.session.sid === this.#login?.session.sid) this.#watch(who)
-      else this.#end('the login has been replaced by another')
+      else this.#end(REPLACED)
     })
   }
 
@@ -142,13 +146,4 @@ function controlIn(text: string): EditorControl {
   } catch {
     return {}
   }
-}
-
-function typeNames(): EditorGreeting {
-  return Object.fromEntries(
-    [...builtinTypes, ...extensionTypes].flatMap(({ oid, arrayOid, sqlName }) => [
-      [oid, sqlName],
-      [arrayOid, `${sqlName}[]`],
-    ]),
-  )
 }

@@ -22,6 +22,8 @@ const DESTROYED = {
   'COPY (DELETE FROM t RETURNING *) TO STDOUT': 't',
   'DO $$ BEGIN IF true THEN TRUNCATE t; END IF; END $$': 't',
   "DO $$ BEGIN EXECUTE 'DROP TABLE ' || 't'; END $$": 'DO',
+  'DO $$ BEGIN COPY (DELETE FROM t RETURNING *) TO STDOUT; END $$': 't',
+  'DO $$ BEGIN DO $a$ BEGIN DELETE FROM t; END $a$; END $$': 't',
   "DO $$ BEGIN RAISE NOTICE 'DROP TABLE t'; END $$": '',
   'CREATE FUNCTION f() RETURNS void LANGUAGE sql AS $$ DELETE FROM t $$': '',
   'ALTER TABLE t ALTER a DROP DEFAULT, ALTER a DROP NOT NULL, DROP b, DROP CONSTRAINT c': 'b c',
@@ -51,12 +53,15 @@ test('it finds the statements, also where a body has semicolons', () => {
   )
 })
 
-test('it tells which statements change the session, and which run a prepared one', () => {
-  const changes = "SET ROLE r; SELECT set_config('a.b', '', false); CREATE TEMP TABLE t (a int); SELECT 1"
+test('it reads only so much of the blocks of a text, and has the others confirmed', () => {
+  const block = `DO $$ BEGIN /* ${'x'.repeat(100_000)} */ END $$;`
   assert.deepEqual(
-    outline(changes).map(({ changesSession }) => changesSession),
-    [true, true, true, false],
+    outline(block.repeat(3)).map(({ destroys }) => destroys),
+    [[], [], ['DO']],
   )
+})
+
+test('it tells which statements run a prepared one', () => {
   assert.deepEqual(
     outline('EXECUTE p; EXPLAIN EXECUTE p; EXPLAIN ANALYZE EXECUTE p').map(({ prepared }) => prepared),
     ['p', undefined, 'p'],

@@ -18,7 +18,6 @@ import { parseProgram } from '../../sql/plpgsql/parse-program.ts'
 import { INLINE_HEADER } from '../../sql/plpgsql/programs.ts'
 import type { PlQuery } from '../../sql/plpgsql/syntax.ts'
 import { reportOfFailure } from '../../sql/printer/error-report.ts'
-import { PG_TEMP } from '../../sql/schema/temporary.ts'
 import type { FrontendContext } from '../context.ts'
 import { type HttpCall, type HttpCalls, takeRawBodies } from '../http/call.ts'
 import { readLongBody } from '../http/json-body.ts'
@@ -26,10 +25,14 @@ import { JsonFields } from '../http/v1/fields.ts'
 import { fail, sendJson } from '../http/v1/response.ts'
 
 const NODES_PER_STEP = 4_096
-const SETTING_KINDS = ['set', 'set parameter', 'set offset', 'use namespace', 'temporary routine']
+/**
+ * How many characters of a text's blocks are parsed. Each body is one token, so the limit on tokens does not bound
+ * this work, and the node's other long requests wait for it.
+ */
+const BLOCK_CHARACTERS = 256 * 1024
 /** The members in which the statements and clauses that drop something name it. */
 const TARGETS = 'name names others tables views indexes targets roles column group'.split(' ')
-/** Stands for the targets of SQL that a block puts together while it runs. */
+/** Stands for the targets of a block that was not parsed, or that puts SQL together while it runs. */
 const UNKNOWN_TARGET = 'DO'
 
 /** The nodes that matter here. A tree has many others. */
@@ -52,6 +55,7 @@ function outlineIn(body: Json): LongWork<TextOutline> {
 
 export function* outlineOf(text: string, dialect: Dialect): LongWork<TextOutline> {
   const statements: StatementOutline[] = []
+  const budget = { characters: BLOCK_CHARACTERS }
   try {
     const parsed = parseLocated(text, dialect)
     if (parsed.length > limits.sqlStatements)
@@ -61,7 +65,8 @@ export function* outlineOf(text: string, dialect: Dialect): LongWork<TextOutline
       const { kind } = statement
       const prepared = kind === 'prepare' || kind === 'execute' ? { prepared: statement.name } : {}
       const isPlan = kind === 'execute' && !/\banaly[sz]e\b/i.test(statement.explain?.text ?? 'analyze')
-      statements.push({ start, end, kind, ...(isPlan ? {} : prepared), ...(yield* effectsOf(statement)) })
+      const destroys = yield* destroyedIn(statement, budget)
+      statements.push({ start, end, kind, destroys, ...(isPlan ? {} : prepared) })
     }
     return { statements }
   } catch (error) {
@@ -73,44 +78,44 @@ export function* outlineOf(text: string, dialect: Dialect): LongWork<TextOutline
   }
 }
 
-function* effectsOf(root: StatementSyntax): LongWork<Pick<StatementOutline, 'destroys' | 'changesSession'>> {
+function* destroyedIn(root: StatementSyntax, budget: { characters: number }): LongWork<string[]> {
   const destroys = new Set<string>()
-  let changesSession = false
   let visited = 0
   // The loop visits what it adds. Unlike a statement's tree, that of a block shares its nodes.
-  const nodes = new Set<object>([root, ...(yield* treesInside(root))])
+  const nodes = new Set<object>([root])
   for (const found of nodes) {
     const node = found as OutlinedNode
     if (++visited % NODES_PER_STEP === 0) yield
     if (node.kind === 'literal' || (node.kind === 'explain' && !node.isAnalyze)) continue
-    for (const name of destroyedBy(node, node === root)) destroys.add(name)
-    changesSession ||=
-      SETTING_KINDS.includes(node.kind) ||
-      ('name' in node && node.kind === 'call' && node.name === 'set_config') ||
-      ('namespace' in node && node.namespace === PG_TEMP)
-    for (const child of Object.values(node)) if (typeof child === 'object' && child !== null) nodes.add(child)
+    if (node.kind === 'do' && node.tag === undefined) {
+      budget.characters -= node.body.length
+      if (budget.characters < 0) return [...destroys.add(UNKNOWN_TARGET)]
+    }
+    for (const name of destroyedBy(node)) destroys.add(name)
+    for (const child of [...Object.values(node), yield* treesInside(node)])
+      if (typeof child === 'object' && child !== null) nodes.add(child)
   }
-  return { destroys: [...destroys], changesSession }
+  return [...destroys]
 }
 
-/** The trees of the SQL that a statement holds as text. If that does not parse, running it will say so. */
-function* treesInside(statement: StatementSyntax): LongWork<readonly object[]> {
+/** The trees of the SQL that a node holds as text. If that does not parse, running it will say so. */
+function* treesInside(statement: OutlinedNode): LongWork<readonly object[] | null> {
   try {
     if (statement.kind === 'prepare') return parse(statement.text, 'postgres')
     if (statement.kind === 'copy to') return parse(statement.query ?? '', 'postgres')
-    if (statement.kind !== 'do' || statement.tag !== undefined) return []
+    if (statement.kind !== 'do' || statement.tag !== undefined) return null
     const steps = parseProgram(statement.body, INLINE_HEADER)
     for (let step = steps.next(); ; step = steps.next()) {
       if (step.done === true) return step.value.body
       yield
     }
   } catch (error) {
-    if (error instanceof SqlFailure) return []
+    if (error instanceof SqlFailure) return null
     throw error
   }
 }
 
-function destroyedBy(node: OutlinedNode, isRoot: boolean): string[] {
+function destroyedBy(node: OutlinedNode): string[] {
   switch (node.kind) {
     case 'delete':
       return namesIn(node.table)
@@ -126,8 +131,6 @@ function destroyedBy(node: OutlinedNode, isRoot: boolean): string[] {
     }
     case 'dynamic':
       return [UNKNOWN_TARGET]
-    case 'do':
-      return isRoot ? [] : [UNKNOWN_TARGET]
     default:
       if (!/^(drop|truncate|clear topic)\b/.test(node.kind)) return []
       return TARGETS.flatMap((member) => namesIn(Reflect.get(node, member)))

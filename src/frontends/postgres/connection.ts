@@ -191,7 +191,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       if (this.#stage !== 'open') return sql?.close()
       if (sql === null) return this.report({ ...must(error, 'reason'), severity: 'FATAL' })
       this.#sql = sql
-      this.#protocol = new QueryProtocol(this, sql, this.#input)
+      this.#protocol = new QueryProtocol(this, sql, this.#input, origin.isEditor)
       this.#greet(this.#protocol)
     })
   }

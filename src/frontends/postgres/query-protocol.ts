@@ -13,6 +13,7 @@ import {
 } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
+import { EDITOR_STATE } from '../../protocol/sql-editor.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/printer/error-report.ts'
 import type { Value } from '../../sql/types/value.ts'
@@ -68,6 +69,7 @@ export interface ProtocolHost extends Pick<ResultHost, 'out' | 'isFull' | 'worke
 export class QueryProtocol implements ResultHost {
   readonly out: MessageWriter
   readonly copy: CopyProtocol
+  readonly isEditor: boolean
   isBusy = false
   /** The client may be waiting for the output so far. */
   isFlushDue = false
@@ -89,7 +91,8 @@ export class QueryProtocol implements ResultHost {
   /** An error was sent, so messages are discarded up to the next Sync. */
   #hasFailed = false
 
-  constructor(host: ProtocolHost, sql: SqlConnection, input: MessageReader) {
+  constructor(host: ProtocolHost, sql: SqlConnection, input: MessageReader, isEditor = false) {
+    this.isEditor = isEditor
     this.#host = host
     this.#sql = sql
     this.#input = input
@@ -155,6 +158,8 @@ export class QueryProtocol implements ResultHost {
     this.#isReady = true
     this.notify()
     this.reportSettings()
+    if (this.isEditor)
+      this.out.message(ServerMessage.parameterStatus, EDITOR_STATE, this.#sql.hasOwnState() ? 'on' : 'off')
     const at = this.out.begin(ServerMessage.ready)
     this.out.byte(STATUS_BYTES[status])
     this.out.end(at)

@@ -7,7 +7,10 @@ import type {
   StatementRun,
 } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
+import { EDITOR_TYPES } from '../../protocol/sql-editor.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import { postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
+import { withoutDomains } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { PortalBinding } from './bind.ts'
 import type { CopyProtocol } from './copy-protocol.ts'
@@ -23,6 +26,7 @@ export interface ResultHost {
   readonly copy: CopyProtocol
   /** The client is not reading, so no more rows may be produced. */
   readonly isFull: boolean
+  readonly isEditor: boolean
   /** Returns the size of the message. */
   writeRow(format: RowEncoder | null, row: readonly Value[]): number
   writeTag(tag: string): void
@@ -67,6 +71,10 @@ export class QueryResults implements ResultWriter {
   begin(columns: readonly DescribedColumn[]): void {
     this.#format = this.copy.begin(columns)
     if (this.#format !== null) return
+    if (this.#host.isEditor) {
+      const names = columns.map(({ type }) => postgresTypeText(withoutDomains(type)))
+      this.#host.out.message(ServerMessage.parameterStatus, EDITOR_TYPES, JSON.stringify(names))
+    }
     const format = new RowFormat(columns, ALL_TEXT)
     format.writeDescription(this.#host.out)
     this.#format = format

@@ -37,6 +37,8 @@ export interface LoggedIn extends Pick<StartupParameters, 'database' | 'settings
     readonly local: string
     readonly isSecure: boolean
     readonly isRootOpen: boolean
+    /** It is the console's, which gets the additional messages of protocol/sql-editor.ts. */
+    readonly isEditor?: boolean
   }
   /** It is paused, and is the TLS socket if there is one. */
   readonly socket: Socket

@@ -23,6 +23,7 @@ import { isPrivileged } from '../privileges/superuser-features.ts'
 import { drive, rethrow } from '../runtime/driver.ts'
 import { unlessFailed } from '../runtime/outcome.ts'
 import { reportOf } from '../runtime/reports.ts'
+import { changesBetween, isCustomName, type SettingValues } from '../session/setting-map.ts'
 import { SETTINGS } from '../session/setting-table.ts'
 import { SessionTextSettings } from '../session/text-settings.ts'
 import { deferralBeforeUpgrade, deferralOf } from '../statements/grouping.ts'
@@ -44,6 +45,7 @@ export class ConnectionSession implements SqlConnection {
   /** The values of REPORTED that the client knows, and the version of the settings that they were taken from. */
   #reported: readonly string[] = []
   #reportedVersion: object | null = null
+  #firstSettings: SettingValues | undefined
 
   /** Throws SqlFailure if a setting is invalid. */
   constructor(deps: ConnectionDeps, client: SqlConnectionOptions) {
@@ -102,6 +104,20 @@ export class ConnectionSession implements SqlConnection {
     this.#reported = all.map(([, value]) => value)
     this.#reportedVersion = session.version
     return all.filter(([, value], at) => value !== known[at])
+  }
+
+  hasOwnState(): boolean {
+    const { session, listener } = this.#state
+    this.#firstSettings ??= session.version
+    // As in PostgreSQL, a custom setting that has been undone remains as an empty one.
+    const changes = changesBetween(this.#firstSettings, session.version)
+    return (
+      changes.some(([name, value]) => value !== '' || !isCustomName(name)) ||
+      session.temporarySchema !== null ||
+      Boolean(
+        session.temporaryRoutines?.length || session.holder?.sessionLocks.size || listener.channels.size,
+      )
+    )
   }
 
   takeNotification(): ChannelNotification | null {

@@ -6,7 +6,8 @@ import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import { until } from '../processes/wait.ts'
 import { ConsoleDriver, openBrowser, originOf, PASSWORD, skipWithoutBrowser } from './console-driver.ts'
 
-const TABLES = `CREATE SCHEMA billing; CREATE ROLE clerk;
+const TABLES = `CREATE SCHEMA billing; CREATE ROLE clerk; CREATE TYPE mood AS ENUM ('ok'); CREATE DOMAIN flag AS bool;
+  CREATE FUNCTION use_billing() RETURNS text LANGUAGE sql AS $$ SELECT set_config('search_path', 'billing', false) $$;
   CREATE TABLE invoices (id int PRIMARY KEY, total int); CREATE TABLE billing.invoices (id int PRIMARY KEY, total int);
   INSERT INTO invoices VALUES (1, 0); INSERT INTO billing.invoices VALUES (1, 0), (2, 0), (3, 0), (4, 0)`
 const EDITORS = "FROM pg_stat_activity WHERE application_name = 'Kvorum SQL editor'"
@@ -20,7 +21,11 @@ let page: Page
 /** Runs as root at the last node, and returns the first row's cells. */
 async function ask(sql: string): Promise<string> {
   const headers = { authorization: `Basic ${btoa(`root:${PASSWORD}`)}`, 'content-type': 'application/json' }
-  const init = { method: 'POST', headers, body: JSON.stringify({ sql, dialect: 'postgres' }) }
+  const init = {
+    method: 'POST',
+    headers,
+    body: JSON.stringify({ sql, dialect: 'postgres', database: 'postgres' }),
+  }
   const response = await fetch(`${originOf(cluster.node(2))}/v1/api/sql`, init)
   const answer = (await response.json()) as { results: { rows?: unknown[][] }[] }
   assert.ok(response.ok, JSON.stringify(answer))
@@ -92,6 +97,50 @@ describe('the session of the SQL editor', { skip: skipWithoutBrowser }, () => {
     assert.deepEqual(await cells(), ['root'])
   })
 
+  test('the Tables page does not change the database that the editor shows', async () => {
+    await run('SELECT current_database()')
+    await visit.go('tables?db=other')
+    await editor().waitFor({ state: 'detached' })
+    await visit.go('sql')
+    assert.deepEqual(await cells(), [await page.getByLabel('Database').inputValue()])
+  })
+
+  test('columns have their whole types, and Live puts no secret into a URL', async () => {
+    await run("SELECT 1::numeric(10,2) AS n, ARRAY['ok'::mood] AS m, true::flag AS f")
+    assert.deepEqual(await page.locator('th small').allTextContents(), ['numeric(10,2)', 'mood[]', 'boolean'])
+    assert.deepEqual(await cells(), ['1.00', '{ok}', 'true'])
+    await run("SELECT id AS password FROM invoices WHERE id::text = 'hush'")
+    await button('Live').click()
+    assert.match(await alert(), /Live sends its query in a URL/)
+  })
+
+  test('a notification is shown, whatever has become of the last run', async () => {
+    await run('LISTEN news')
+    await run('SELEC')
+    await ask("NOTIFY news, 'the payload'")
+    await sees('Detail: the payload')
+    await visit.audit()
+    await visit.screenshot('notification')
+    await button('New session').click()
+  })
+
+  test('the node decides whether the session had anything to lose', async () => {
+    const kept = [
+      'SELECT use_billing()',
+      'SELECT pg_advisory_lock(1)',
+      'LISTEN news',
+      'CREATE TEMP TABLE t (a int)',
+    ]
+    const undone = "BEGIN READ ONLY; SET ROLE clerk; SET a.b = 'c'; ROLLBACK; SET TIME ZONE 2; RESET ALL"
+    for (const sql of [...kept, undone]) {
+      await run(sql)
+      await ask(`SELECT pg_terminate_backend(pid) ${EDITORS}`)
+      await sees('The session was lost')
+      assert.deepEqual(await run('SELECT 1'), sql === undone ? ['1 row'] : [], sql)
+      await button('New session').click()
+    }
+  })
+
   test('a transaction stays open with its savepoints, and is shown', async () => {
     await run('BEGIN; UPDATE billing.invoices SET total = 6 WHERE id = 1; SAVEPOINT s')
     await sees('A transaction is open')
@@ -122,9 +171,10 @@ describe('the session of the SQL editor', { skip: skipWithoutBrowser }, () => {
     await visit.screenshot('results')
     assert.deepEqual(await run("SELECT '😀';\nSELECT '😀' FROM FROM"), [])
     assert.match(await alert(), /syntax error.*Line 2, column 17\..*Nothing was run/)
-    await run('COPY (SELECT 1, 2) TO STDOUT; COPY invoices FROM STDIN')
+    const copies = await run('COPY (SELECT 1, 2) TO STDOUT (FORMAT csv, HEADER); COPY invoices FROM STDIN')
+    assert.deepEqual(copies, ['COPY 1', 'Error'])
     assert.match(await alert(), /the editor cannot send data/)
-    assert.equal((await cells()).length, 1)
+    assert.deepEqual(await cells(), ['?column?,?column?', '1,2'])
   })
 
   test('classic refuses what it would forget', async () => {
@@ -173,8 +223,12 @@ describe('the session of the SQL editor', { skip: skipWithoutBrowser }, () => {
   test('a reload keeps the text and the database but no password, and reports the transaction', async () => {
     await page.getByLabel('Database').selectOption('other')
     await run("BEGIN; SELECT 'kept'; SELECT md5('hush') AS password")
+    // Like a duplicated tab, this one gets a copy of the session storage.
+    const [copy] = await Promise.all([page.waitForEvent('popup'), page.evaluate('void open(location.href)')])
+    await copy.getByText('the session goes on in the original').waitFor()
+    await copy.close()
     await page.reload()
-    await sees('Its transaction is rolled back')
+    await sees(/^Its transaction is rolled back/)
     assert.equal(await editor().textContent(), "BEGIN; SELECT 'kept'; SELECT md5(…) AS password;")
     assert.doesNotMatch(await stored(), /hush/)
     await button('New session').click()

@@ -15,7 +15,7 @@ import { reloadBlockers } from '../../cluster/handover.ts'
 import { session } from '../../cluster/session.ts'
 import { EditorResult, RUN_BYTES } from '../../model/editor-result.ts'
 import type { ServerReport } from '../../model/postgres-messages.ts'
-import { liveQueryOf } from '../../text/statements.ts'
+import { liveQueryOf, withoutSecrets } from '../../text/statements.ts'
 import { drafts, keepDraft } from '../../ui/drafts.ts'
 import { Observable } from '../../ui/store.ts'
 import { type EditorPosition, locate, type SelectedSql } from './error-position.ts'
@@ -28,12 +28,13 @@ const DRAW_MS = 100
 const EXPLAIN = 'EXPLAIN '
 const BLOCKED = 'Start a new session first, because the last one was lost'
 const READS = ['select', 'show', 'describe']
-const TRANSACTION_KINDS = ['begin', 'commit', 'rollback']
+const SESSION_KINDS = ['begin', 'commit', 'rollback', 'set', 'use namespace']
 
 export type RunMode = 'run' | 'explain' | 'live'
 
 /** What would be lost with the session. */
 export interface Stakes {
+  /** Also a role, temporary objects, advisory locks or LISTEN. */
   readonly hasSettings: boolean
   readonly hasTransaction: boolean
   /** A statement has no answer yet. */
@@ -41,7 +42,8 @@ export interface Stakes {
 }
 
 export interface SessionLoss extends Stakes {
-  readonly reason: string
+  /** Null if the page that had the session was not seen to end, as in a duplicated tab. */
+  readonly reason: string | null
 }
 
 export interface EditorRun {
@@ -70,7 +72,6 @@ class EditorSession {
   /** Counts the runs that may have changed the schema. */
   writes = 0
   #connection: EditorConnection | null = null
-  #hasSettings = false
   #isUnsettled = false
   /** What the prepared statements destroy, by name. */
   readonly #prepared = new Map<string, readonly string[]>()
@@ -83,6 +84,10 @@ class EditorSession {
 
   get processId(): number | undefined {
     return this.#connection?.processId
+  }
+
+  get notifications(): readonly ServerReport[] {
+    return this.#connection?.notifications ?? []
   }
 
   get isBusy(): boolean {
@@ -129,7 +134,7 @@ class EditorSession {
     try {
       const { statements, error } = await readOutline(run.sql, context.dialect, run.stopper.signal)
       if (error !== undefined) return this.#end(run, { severity: 'ERROR', ...error })
-      const objection = this.#objectionTo(mode, statements, context)
+      const objection = this.#objectionTo(mode, statements, run)
       if (objection !== null) throw new Error(objection)
       run.statements = statements
     } catch (error) {
@@ -185,20 +190,18 @@ class EditorSession {
   #objectionTo(
     mode: RunMode,
     statements: readonly StatementOutline[],
-    { dialect }: SqlContext,
+    { sql, context: { dialect } }: EditorRun,
   ): string | null {
     // EXPLAIN covers only the first statement: the others would run.
     if (mode !== 'run' && statements.length > 1)
       return 'Explain and Live work on one statement: select it first'
-    // A live query is sent in a URL, which must never contain a password.
     if (mode === 'live' && statements[0]?.kind !== 'select') return 'Live works only with a SELECT statement'
+    if (mode === 'live' && withoutSecrets(liveQueryOf(sql)) !== liveQueryOf(sql))
+      return 'Live sends its query in a URL, so one that mentions a password or another secret must have no strings'
     if (dialect === 'postgres' && this.isBlocked) return BLOCKED
-    if (dialect === 'postgres' && mode === 'live' && (this.#hasSettings || this.status !== 'idle'))
+    if (dialect === 'postgres' && mode === 'live' && (this.#stakes.hasSettings || this.status !== 'idle'))
       return 'Live runs outside the session, without its settings and its transaction: start a new session first'
-    if (
-      dialect === 'classic' &&
-      statements.some((one) => one.changesSession || TRANSACTION_KINDS.includes(one.kind))
-    )
+    if (dialect === 'classic' && statements.some(({ kind }) => SESSION_KINDS.includes(kind)))
       return 'The classic dialect has no session that could keep a setting or a transaction: switch to postgres'
     return null
   }
@@ -216,7 +219,7 @@ class EditorSession {
 
   async #execute(run: EditorRun, connection: EditorConnection | null): Promise<void> {
     const budget = { bytes: RUN_BYTES }
-    for (const { start, end, kind, changesSession } of run.statements) {
+    for (const { start, end, kind } of run.statements) {
       if (run.stopper.signal.aborted || (connection !== null && connection !== this.#connection)) break
       const result = new EditorResult(run.sql.slice(start, end), kind === 'explain', budget)
       const startedMs = performance.now()
@@ -226,8 +229,7 @@ class EditorSession {
       await (connection?.query(result) ?? runClassic(result, READS.includes(kind), run.stopper.signal))
       result.tookMs = performance.now() - startedMs
       this.#isUnsettled = false
-      if (result.error === null) this.#hasSettings ||= changesSession
-      else {
+      if (result.error !== null) {
         run.fault = faultOf(run, result.sql, start, result.error)
         break
       }
@@ -246,14 +248,13 @@ class EditorSession {
   #closed(reason: string | null, isUnsettled: boolean): void {
     if (reason !== null) this.loss = { ...this.#stakes, reason, isUnsettled }
     this.#connection = null
-    this.#hasSettings = false
     this.#prepared.clear()
     this.#changed()
   }
 
   get #stakes(): Stakes {
     return {
-      hasSettings: this.#hasSettings,
+      hasSettings: this.#connection?.hasSettings === true,
       hasTransaction: this.status !== 'idle',
       isUnsettled: this.#isUnsettled,
     }
@@ -275,8 +276,9 @@ class EditorSession {
   #noteStakes(): void {
     const stakes = this.#stakes
     const reason = 'the page was loaded again, or moved to another node'
-    const left = Object.values(stakes).includes(true) ? { ...stakes, reason } : null
-    keepDraft(STAKES_DRAFT, left ?? (this.isBlocked || this.loss?.isUnsettled ? this.loss : null))
+    if (Object.values(stakes).includes(true))
+      keepDraft(STAKES_DRAFT, { ...stakes, reason }, { ...stakes, reason: null })
+    else keepDraft(STAKES_DRAFT, this.isBlocked || this.loss?.isUnsettled ? this.loss : null)
   }
 }
 
@@ -294,6 +296,7 @@ function faultOf(
 
 export const editorSession = new EditorSession()
 session.listen(() => editorSession.followLogin(session.value?.user))
+addEventListener('pagehide', () => session.value && keepDraft(STAKES_DRAFT, drafts.get(STAKES_DRAFT) ?? null))
 reloadBlockers.add(
   () => editorSession.isBusy || (editorSession.processId !== undefined && drafts.has(STAKES_DRAFT)),
 )

@@ -53,6 +53,17 @@ export function Results({ run: { results, statements, refusal, fault, phase } }:
   )
 }
 
+export function Notifications({ all }: { all: readonly ServerReport[] }) {
+  if (all.length === 0) return null
+  return (
+    <Card title="Latest notifications">
+      {all.map((report) => (
+        <Report report={report} />
+      ))}
+    </Card>
+  )
+}
+
 interface ResultProps {
   readonly result: EditorResult
   readonly number: number
@@ -100,7 +111,7 @@ function titleOf({ tookMs, error, isPlan, columns, rowCount, tag }: EditorResult
   if (error !== null) return 'Error'
   if (columns.length === 0) return tag
   if (isPlan) return 'Plan'
-  return /^(INSERT|UPDATE|DELETE|MERGE) /.test(tag) ? tag : counted(rowCount, 'row')
+  return /^(INSERT|UPDATE|DELETE|MERGE|COPY) /.test(tag) ? tag : counted(rowCount, 'row')
 }
 
 function Report({

@@ -56,15 +56,18 @@ export function SessionBar({ context }: { context: SqlContext }) {
 
 function Loss({ loss: { reason, hasSettings, hasTransaction, isUnsettled } }: { loss: SessionLoss }) {
   const notes = [
+    reason === null && 'If you have duplicated the tab, the session goes on in the original. Otherwise:',
     isUnsettled && 'The statement in progress may or may not have been applied, so check before you retry.',
     hasTransaction &&
       (isUnsettled ? 'Whatever was not committed is rolled back.' : 'Its transaction is rolled back.'),
-    hasSettings && 'Its settings, role and temporary objects are gone.',
+    hasSettings && 'Its settings, role, temporary objects, advisory locks and LISTEN are gone.',
   ]
   return (
     <div class="notice session warn" role="status">
       <div>
-        <Text of={`The session was lost: ${reason}.`} />
+        <Text
+          of={reason === null ? 'This page lacks your last session.' : `The session was lost: ${reason}.`}
+        />
         <small>{notes.filter(Boolean).join(' ')}</small>
       </div>
       <Button onClick={() => editorSession.reset()}>New session</Button>

@@ -12,11 +12,13 @@ import { DatabaseChoice } from '../tables/tables.tsx'
 import type { CompletionCatalog, Editor } from './code-mirror.ts'
 import { type EditorRun, editorSession, LIVE_DRAFT, type RunMode } from './editor-session.ts'
 import { Live } from './live.tsx'
-import { Results } from './results.tsx'
+import { Notifications, Results } from './results.tsx'
 import { SessionBar } from './session-bar.tsx'
 import { completionsOf, loadCatalog, TableList } from './tables.tsx'
 
 const TEXT = 'sql'
+/** Once it is set, the editor stays there, whichever database the Tables page shows. */
+const DATABASE = 'sql database'
 const DIALECTS: readonly ConsoleDialect[] = ['postgres', 'classic']
 
 export function Sql() {
@@ -25,7 +27,9 @@ export function Sql() {
   const catalog = useLoad('catalog', loadCatalog)
   const editor = useRef<Editor | null>(null)
   const dialect = (drafts.get('dialect') ?? 'postgres') as ConsoleDialect
-  const database = String(drafts.get('database') ?? catalog.value?.home ?? MAIN_DATABASE)
+  const database = String(
+    drafts.get(DATABASE) ?? drafts.get('database') ?? catalog.value?.home ?? MAIN_DATABASE,
+  )
   const live = drafts.get(LIVE_DRAFT) as string | undefined
   const context = { dialect, database: dialect === 'postgres' ? database : undefined }
   const completions = useMemo(
@@ -37,11 +41,10 @@ export function Sql() {
   useEffect(() => editor.current?.markFault(run?.fault?.offset ?? null), [run?.fault])
   // A handover brings these along, but they are not yet in this origin's storage.
   useEffect(() => {
-    for (const name of ['dialect', 'database']) keepDraft(name, drafts.get(name) ?? null)
+    for (const name of ['dialect', DATABASE]) keepDraft(name, drafts.get(name) ?? null)
   }, [])
   const give = (mode: RunMode): void => {
-    // The session stays in this database, even if the default changes.
-    keepDraft('database', database)
+    keepDraft(DATABASE, database)
     void editorSession.give(mode, editor.current?.chosen() ?? { before: '', text: '' }, context)
   }
   // Like \connect in psql, a switch starts a new session, so it must not happen in the middle of a transaction.
@@ -57,7 +60,10 @@ export function Sql() {
             <DatabaseChoice
               all={catalog.value?.databases}
               chosen={database}
-              onChoose={(name) => choose('database', name)}
+              onChoose={(name) => {
+                drafts.set('database', name)
+                choose(DATABASE, name)
+              }}
             />
           )}
           <fieldset class="choice" aria-label="Dialect">
@@ -96,6 +102,7 @@ export function Sql() {
           <SessionBar context={context} />
           {live !== undefined && <Live key={`${runs} ${dialect} ${database}`} sql={live} context={context} />}
           {run !== null && <Results key={runs} run={run} />}
+          <Notifications all={editorSession.notifications} />
           {run === null && live === undefined && (
             <Empty title="Results appear here">
               Explain shows the query plan. Live keeps the result of a SELECT up to date as rows change.
