@@ -7,6 +7,7 @@ import type { EffectsListener } from '../../api/execute.ts'
 import type { ChannelNotification } from '../../api/sql-connection.ts'
 import type { Effects } from '../../engine/effects/effects.ts'
 import { limits } from '../../protocol/limits.ts'
+import { canonicalDatabase } from '../../sql/schema/namespace-names.ts'
 import type { CommittedNotifications } from '../../sql/write-format/committed-notifications.ts'
 import type { QueryHost } from '../host.ts'
 
@@ -43,15 +44,15 @@ export class NotificationHub implements EffectsListener {
   }
 
   add(scope: string, channel: string, listener: HubListener): void {
-    const key = scope + channel
+    const key = keyOf(scope, channel)
     this.#listeners.set(key, (this.#listeners.get(key) ?? new Set<HubListener>()).add(listener))
     this.#stopListening ??= this.#host.group.listen(this)
   }
 
   remove(scope: string, channel: string, listener: HubListener): void {
-    const listeners = this.#listeners.get(scope + channel)
+    const listeners = this.#listeners.get(keyOf(scope, channel))
     listeners?.delete(listener)
-    if (listeners?.size === 0) this.#listeners.delete(scope + channel)
+    if (listeners?.size === 0) this.#listeners.delete(keyOf(scope, channel))
   }
 
   release(commit: QueuedCommit): void {
@@ -70,7 +71,7 @@ export class NotificationHub implements EffectsListener {
   #enqueue({ scope, processId, messages }: CommittedNotifications): void {
     const listeners = new Set<HubListener>()
     for (const channel of new Set(messages.map(({ channel }) => channel)))
-      for (const listener of this.#listeners.get(scope + channel) ?? []) listeners.add(listener)
+      for (const listener of this.#listeners.get(keyOf(scope, channel)) ?? []) listeners.add(listener)
     if (listeners.size === 0) return
     const notifications = messages.map((message) => ({ processId, ...message }))
     let bytes = 0
@@ -93,4 +94,9 @@ export class NotificationHub implements EffectsListener {
   #all(): HubListener[] {
     return [...new Set([...this.#listeners.values()].flatMap((listeners) => [...listeners]))]
   }
+}
+
+/** A scope begins with the database as its session has named it, and the default one has two names. */
+function keyOf(scope: string, channel: string): string {
+  return scope.replace(/^[^\0]*/, canonicalDatabase) + channel
 }
