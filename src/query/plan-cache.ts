@@ -34,7 +34,7 @@ import { authorizeUses } from './authorization.ts'
 import type { StatementCall } from './call.ts'
 import { isSerializable } from './host.ts'
 import { privilegeKey } from './privileges/holders.ts'
-import { checkPolicies, newestSchemaOf, policyReaderOf } from './privileges/row-security.ts'
+import { checkPolicies, policyReaderOf, readersSchemaOf } from './privileges/row-security.ts'
 import { cached } from './runtime/cached.ts'
 import { resultOf } from './runtime/driver.ts'
 
@@ -102,10 +102,8 @@ function inputsOfCall(call: PlannedCall, meter?: Meter): StatementInputs {
   return inputsOf(call.parsed.literals, call.parameters, meter, call.environment, call.definitions)
 }
 
-/** The schema that the call's privileges come from. After a pause, the actor may be older than the newest one. */
 function privilegesVersionOf(call: PlannedCall): object {
-  const definitions = call.actor.holders?.[0]?.privileges.definitions ?? newestSchemaOf(call)
-  return visibleVersion({ definitions, environment: call.environment })
+  return visibleVersion({ definitions: readersSchemaOf(call), environment: call.environment })
 }
 
 export class PlanCache<Plan> {

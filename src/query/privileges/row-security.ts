@@ -26,8 +26,16 @@ interface SecuredCall {
 }
 
 /** F2: the schema that privileges come from. */
-export function newestSchemaOf({ definitions, transaction }: SecuredCall): Definitions {
+function newestSchemaOf({ definitions, transaction }: SecuredCall): Definitions {
   return transaction?.schema.newest ?? definitions
+}
+
+/**
+ * The one schema that decides whose policies a plan has, and by which the plan is cached. The actor's is older than
+ * newestSchemaOf() after a pause, and newer in a routine that keeps the snapshot of its caller.
+ */
+export function readersSchemaOf(call: SecuredCall): Definitions {
+  return call.actor.holders?.[0]?.privileges.definitions ?? newestSchemaOf(call)
 }
 
 /** An account without holders has only the policies of PUBLIC. */
@@ -73,9 +81,9 @@ function readersOf(
   call: SecuredCall,
   views: readonly ViewDefinition[] | undefined,
 ): readonly PrivilegeHolder[] {
-  const newest = newestSchemaOf(call)
-  const current = must(holdersOf(call.actor, newest)[0], 'current role')
-  const authors = authorsOfViews(views).map((author) => holderOfAuthor(author, newest))
+  const schema = readersSchemaOf(call)
+  const current = must(holdersOf(call.actor, schema)[0], 'current role')
+  const authors = authorsOfViews(views).map((author) => holderOfAuthor(author, schema))
   return isReadAsAuthor(call.actor, call.definitions, views) ? authors : [current, ...authors]
 }
 

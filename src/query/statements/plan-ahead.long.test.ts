@@ -45,6 +45,31 @@ test('F28: a plan does not keep the policies of a role that was revoked while it
   }
 })
 
+test("F28: a function with an older snapshot shares no plan with the revoked role of a view's owner", async (t) => {
+  const root = await withTable()
+  const created = await runAll(
+    root,
+    'CREATE ROLE keeper IN ROLE managers',
+    `GRANT CONNECT ON DATABASE kvorum TO keeper; GRANT SELECT ON doc TO keeper;
+    CREATE VIEW shown AS TABLE doc; ALTER VIEW shown OWNER TO keeper; GRANT SELECT ON shown TO ann;
+    CREATE FUNCTION seen() RETURNS bigint STABLE LANGUAGE plpgsql AS
+      $$BEGIN RETURN (SELECT count(*) FROM shown WHERE id > 0 ${PADDING}); END$$;
+    GRANT EXECUTE ON FUNCTION seen TO ann`,
+  )
+  assert.equal(created, '')
+  const [running, later] = [new LocalSession(root.node), new LocalSession(root.node)]
+  await runAll(running, 'SET ROLE ann')
+  await runAll(later, 'SET ROLE ann', 'BEGIN ISOLATION LEVEL REPEATABLE READ', 'TABLE doc')
+  const { planAhead } = PlanCache.prototype
+  t.mock.method(PlanCache.prototype, 'planAhead', function* (this: PlanCache<unknown>, ...given: never[]) {
+    t.mock.restoreAll()
+    yield* wait<string>((done) => runAll(root, 'REVOKE managers FROM keeper').then(done))
+    return yield* Reflect.apply(planAhead, this, given)
+  })
+  await runAll(running, 'SELECT seen()')
+  assert.equal(await runAll(later, 'SELECT seen()'), '1')
+})
+
 test('a canceled statement neither waits for its turn to be planned, nor has an effect', async () => {
   const { node } = await withTable()
   const sessions = Array.from({ length: 8 }, () => new LocalSession(node))
