@@ -53,7 +53,10 @@ export interface SecretChange {
   readonly isHash?: boolean
 }
 
-/** Builds a draft from the current account (null if the name was never used), or returns an error message. */
+/**
+ * Builds a draft from the current account (null if the name is unused), or returns an error message. If only a role
+ * still names an account, `before` is an erased one with that incarnation and revision 0.
+ */
 export type EditAccount = (before: Account | null) => AccountDraft | string
 
 /** `failure` is null on success. A `text` is a message for the user about what is wrong with the change. */

@@ -1,8 +1,12 @@
 /** Owners that do not exist or cannot be dropped, and what other roles may create and see. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Account } from '../../engine/accounts/account.ts'
+import { type Account, newAccount } from '../../engine/accounts/account.ts'
+import { duePurgesRange } from '../../engine/accounts/user-purge.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import { fromByteString } from '../../lib/bytes.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
+import type { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const USER = "PASSWORD 'tea-for-two'"
 const OWNER = "SELECT tableowner FROM pg_tables WHERE tablename = 't'"
@@ -143,4 +147,62 @@ test('F24: CREATE USER leaves the role of a live or restorable account alone', a
   t.mock.method(accounts, 'read', readStale)
   await node.rows(`CREATE USER IF NOT EXISTS ann ${USER}`)
   assert.equal(await roles.ask('root', OWNER), 'ann')
+})
+
+/** Drops ann, and does the work of the leader's job. */
+async function purgeAnn(node: SqlNode): Promise<void> {
+  await node.rows('DROP USER ann PURGE')
+  const { from, to } = duePurgesRange(Number.MAX_SAFE_INTEGER - 1)
+  for (const { key } of node.executor.store.range(from, to, 10)) {
+    const command = { spec: internalCommands.purgeUser, database: 0, args: [fromByteString(key)] }
+    await new Promise((done) => node.executor.execute(command, node.options(), done))
+  }
+  assert.equal(await new Promise((done) => node.executor.accounts.read('ann', node.options(), done)), null)
+}
+
+test('F24: after a purge, only ALTER ROLE gives the role to a new account', async () => {
+  const classic = ({ node }: RoleNode) => node.rows(`CREATE USER ann ${USER}`)
+  const asSetUser = ({ node }: RoleNode) => {
+    const edit = (before: Account | null) => ({ account: newAccount('ann', before) })
+    return new Promise((done) => node.executor.accounts.change('ann', edit, node.options(), done))
+  }
+  for (const isReused of [false, true])
+    for (const [create, answer, owner] of [
+      [classic, /^ERROR 42501/, /dropped/],
+      [(roles: RoleNode) => roles.run('root', 'CREATE ROLE ann LOGIN'), /^ERROR 42501/, /dropped/],
+      [asSetUser, /^ERROR 42501/, /^ann/],
+      [(roles: RoleNode) => roles.run('root', 'ALTER ROLE ann LOGIN'), /^7$/, /^ann$/],
+    ] as const) {
+      const roles = new RoleNode()
+      if (isReused) await roles.node.rows(`CREATE USER ann ${USER}; DROP USER ann`)
+      await classic(roles)
+      await roles.run(
+        'root',
+        'GRANT CONNECT ON DATABASE kvorum TO PUBLIC',
+        'CREATE TABLE t AS SELECT 7; ALTER TABLE t OWNER TO ann',
+      )
+      await purgeAnn(roles.node)
+      await create(roles)
+      assert.match(await roles.ask('ann', 'TABLE t'), answer, `${create}`)
+      assert.match(await roles.ask('root', OWNER), owner, `${create}`)
+    }
+})
+
+test('F24: ALTER ROLE gives a role its login although the purge of the last one ends meanwhile', async (t) => {
+  const roles = await new RoleNode().run(
+    'root',
+    'CREATE ROLE ann LOGIN',
+    'GRANT CONNECT ON DATABASE kvorum TO ann',
+    'CREATE TABLE t AS SELECT 7; GRANT SELECT ON t TO ann',
+  )
+  const { node } = roles
+  await node.rows('DROP USER ann')
+  const { accounts } = node.executor
+  const purgeFirst: typeof accounts.change = (...given) => {
+    t.mock.restoreAll()
+    void purgeAnn(node).then(() => accounts.change(...given))
+  }
+  t.mock.method(accounts, 'change', purgeFirst)
+  await roles.run('root', 'ALTER ROLE ann LOGIN')
+  assert.equal(await roles.ask('ann', 'TABLE t'), '7')
 })

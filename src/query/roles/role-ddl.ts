@@ -193,8 +193,12 @@ export const alterRole: RunnerOf<'alter role'> = function* (call, { name: writte
   const problem = nameProblem(name.text)
   if (problem !== null) throw new SqlFailure('INVALID_USER', [name.text, problem], name.at)
   const stored = yield* readAccount(host.accounts, name.text, call.options)
-  const loginOf = (before: Account | null): Account =>
-    before?.droppedMs === 0 ? before : { ...newAccount(name.text, before), hasOnlyGrants: true, isOn: false }
+  const loginOf = (before: Account | null): Account => {
+    if (before?.droppedMs === 0) return before
+    const login = { ...newAccount(name.text, before), hasOnlyGrants: true as const, isOn: false }
+    // No account is stored, and `before` is the one to which this statement has tied the role.
+    return before?.revision === 0 ? { ...login, incarnation: before.incarnation } : login
+  }
   const edit = (before: Account | null): AccountDraft => {
     checkRank(loginOf(before), call.actor.role, name.at)
     return withLogin(loginOf(before), options, call)

@@ -29,9 +29,11 @@ import {
   ACCOUNTS_RANGE,
   type Account,
   accountKey,
+  accountOf,
   decodeAccount,
   hasLockout,
   nameAt,
+  newAccount,
   type ProviderUser,
   type ScramVerifier,
 } from '../../engine/accounts/account.ts'
@@ -198,7 +200,7 @@ export class AccountService implements Accounts, EffectsListener {
       this.read(name, options, (before, error) => {
         if (error !== null) return done({ code: error })
         if (++edits > EDITS_MAX) return done({ code: 'CONTENDED' })
-        const draft = edit(before)
+        const draft = edit(before ?? this.#purgedAccount(name))
         if (typeof draft === 'string') return done({ text: draft })
         if (takesRoleName(this.#options.group.state.tables.definitions, before, draft.account))
           return done({ text: ROLE_EXISTS })
@@ -308,6 +310,13 @@ export class AccountService implements Accounts, EffectsListener {
     const principal = about === null ? ROOT : { name, account: { name, now: about, hold: () => () => {} } }
     const given = { ...asRoot(options), principal }
     this.#write(writeRecord, [encodeNote(note)], given, (_reply, error) => done(error))
+  }
+
+  /** F24: a role outlasts the purge of its account, and the next account must not get the same incarnation. */
+  #purgedAccount(name: string): Account | null {
+    const owner = this.#options.group.state.tables.definitions.role(name)?.account
+    if (owner === undefined) return null
+    return { ...newAccount(name, null), ...accountOf(owner), droppedMs: 1, isErased: true }
   }
 
   #makeTokenKey(
