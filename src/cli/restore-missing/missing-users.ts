@@ -107,8 +107,8 @@ export class MissingUsers {
   }
 
   /**
-   * The incarnation restarts when a name is purged, so creation times identify users. In a different cluster, such as a
-   * rebuilt one, all users were created later and are matched by name.
+   * The incarnation can restart when a name is purged, so creation times identify users. In a different cluster, such
+   * as a rebuilt one, all users were created later and are matched by name.
    */
   #isSame(before: Account, now: RunningUser, users: ReadonlyMap<string, RunningUser>): boolean {
     const { node } = this.#task
