@@ -153,6 +153,9 @@ export class PlanCache<Plan> {
    * authorized, and the schema may change meanwhile, so only get() may supply the one to run. Throws SqlFailure.
    */
   *planAhead(call: PlannedCall, meter: Meter): Pauses<Plan> {
+    // A statement that repeats must not read its literals twice. Few need a second variant, and its attempt makes that.
+    const [known] = this.#variantsOf(call)
+    if (known !== undefined) return known.plan
     // No budget counts an unfinished plan, so there is only one at a time.
     do {
       yield 'again'
