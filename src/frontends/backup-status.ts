@@ -11,8 +11,11 @@ export function mayRun({ commands }: FrontendContext, principal: Principal, comm
 }
 
 /** The cause of a failure may quote the destination and its responses, so it requires KVORUM BACKUP. */
-export function backupStatusFor(frontend: FrontendContext, principal: Principal): BackupStatus {
-  const status = frontend.executor.measurements().backupStatus
+export function backupStatusFor(
+  frontend: FrontendContext,
+  principal: Principal,
+  status: BackupStatus,
+): BackupStatus {
   if (mayRun(frontend, principal, 'kvorum|backup')) return status
   return { ...status, problems: status.problems.map(({ kind, text }) => ({ kind, text })) }
 }

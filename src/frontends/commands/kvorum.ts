@@ -46,7 +46,7 @@ const status = localCommand('kvorum|status', {
   summary: 'Returns the status of this node and its cluster as JSON.',
   run: (client, _args, frontend) => {
     const placement = frontend.executor.shardMap.report() ?? undefined
-    const backups = backupStatusFor(frontend, client.principal)
+    const backups = backupStatusFor(frontend, client.principal, frontend.executor.measurements().backupStatus)
     return textReply(JSON.stringify({ ...statusFor(client, frontend), placement, backups }))
   },
 })

@@ -1,5 +1,5 @@
 /** Node metrics for the web console: a subset of /metrics and INFO, small enough to poll every second. */
-import type { NodeStatus } from '../../api/execute.ts'
+import type { NodeMetrics, NodeStatus } from '../../api/execute.ts'
 import { groupCount, groupName, isGroupAvailable } from '../../api/group-summary.ts'
 import type { ConsoleGroupMetrics, ConsoleMetrics, ConsolePeerMetrics } from '../../console/wire.ts'
 import { Histogram } from '../../lib/histogram.ts'
@@ -8,10 +8,14 @@ import type { FrontendContext } from '../context.ts'
 const SQL_ROUTE = '/v1/api/sql'
 const NOTHING_YET = new Histogram()
 
-export function consoleMetricsOf(frontend: FrontendContext, status: NodeStatus): ConsoleMetrics {
+export function consoleMetricsOf(
+  frontend: FrontendContext,
+  status: NodeStatus,
+  measured: NodeMetrics,
+): ConsoleMetrics {
   const { bootId, version, role, term, leader, quorum, appliedIndex, space, reasons, keyspace, counters } =
     status
-  const { backups, logSync, peers, slots } = frontend.executor.measurements()
+  const { backups, logSync, peers, slots } = measured
   const { read, write } = frontend.commands.durations
   const sql =
     [...frontend.stats.http.durations()].find(([[route]]) => route === SQL_ROUTE)?.[1] ?? NOTHING_YET

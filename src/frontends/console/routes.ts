@@ -68,8 +68,9 @@ export function consoleRoutes(app: FastifyInstance, frontend: FrontendContext, c
 
 /** `carried` is the state handed over by the page at another member. */
 function sendPage(call: HttpCall, template: string, carried: string | null): void {
-  const members = memberOrigins(call, call.frontend.executor.status())
-  const boot: BootData = { node: call.frontend.executor.position().node, members, carried }
+  const { executor } = call.frontend
+  const members = memberOrigins(call, executor.status(), executor.measurements())
+  const boot: BootData = { node: executor.position().node, members, carried }
   const page = Buffer.from(template.replace('%boot%', () => asAttribute(JSON.stringify(boot))))
   // After escaping, it may be several times as large as the submitted form.
   if (carried !== null) call.count(page, true)

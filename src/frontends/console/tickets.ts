@@ -21,15 +21,16 @@ export async function pollNode(call: HttpCall): Promise<void> {
   const { socket } = call.request.raw
   const { principal } = await authenticatePoll(call)
   const status = asSeenFrom(socket.localAddress, frontend.executor.status())
+  const measured = frontend.executor.measurements()
   const mayKnow = mayRun(frontend, principal, 'info')
   const seesBackups = mayKnow || mayRun(frontend, principal, 'kvorum|backup')
   const answer: PollResponse = {
     node: status.name,
     clusterId: status.clusterId,
     isReady: readinessReport(frontend).isOk,
-    members: memberOrigins(call, status),
-    figures: mayKnow ? consoleMetricsOf(frontend, status) : null,
-    backups: seesBackups ? backupStatusFor(frontend, principal) : null,
+    members: memberOrigins(call, status, measured),
+    figures: mayKnow ? consoleMetricsOf(frontend, status, measured) : null,
+    backups: seesBackups ? backupStatusFor(frontend, principal, measured.backupStatus) : null,
   }
   sendJson(call, answer)
 }

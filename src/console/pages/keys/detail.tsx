@@ -25,7 +25,7 @@ interface DetailProps {
 export function Detail({ keyRef, changes, onRead }: DetailProps) {
   const { name } = keyRef
   const loaded = useLoad('item', (signal) => readItem(keyRef, signal))
-  const [asked, setAsked] = useState<'lifetime' | 'delete' | null>(null)
+  const [asked, setAsked] = useState<'ttl' | 'delete' | null>(null)
   const [seenChanges] = useState(changes)
   const { value: item, reload } = loaded
   const close = (): void => {
@@ -50,7 +50,7 @@ export function Detail({ keyRef, changes, onRead }: DetailProps) {
           <code>{name === '' ? '(empty name)' : <Text of={name} />}</code>
         </h2>
         <div class="actions">
-          <Button isOff={!item} onClick={() => setAsked('lifetime')}>
+          <Button isOff={!item} onClick={() => setAsked('ttl')}>
             Set TTL
           </Button>
           <Button kind="danger" isOff={!item} onClick={() => setAsked('delete')}>
@@ -60,7 +60,7 @@ export function Detail({ keyRef, changes, onRead }: DetailProps) {
       </header>
       {item !== undefined && (item === null || typeOf(item) !== 'string') && <StrandedEdit keyRef={keyRef} />}
       <Shown of={loaded}>{(found) => <Content keyRef={keyRef} item={found} reload={reload} />}</Shown>
-      {asked === 'lifetime' && item && <TtlDialog keyRef={keyRef} item={item} onClose={close} />}
+      {asked === 'ttl' && item && <TtlDialog keyRef={keyRef} item={item} onClose={close} />}
       {asked === 'delete' && <DeleteDialog keyRef={keyRef} item={item} onClose={close} onDone={onDeleted} />}
     </section>
   )
