@@ -2,6 +2,7 @@
  * The judgement of scheduled backups, from the reports of the nodes. They are healthy only if the leader has just said
  * so. The ages match those of deploy/prometheus/alerts.yml. Times are log times in ms.
  */
+import { counted } from '../lib/counted.ts'
 import type { BackupProblem, BackupStatus } from '../protocol/backup-status.ts'
 
 const MINUTE_MS = 60_000
@@ -198,8 +199,4 @@ function silenceOf({ work }: Facts): string | null {
 function ageText(ms: number): string {
   const [name, unitMs] = UNITS.find(([, one]) => ms >= 2 * one) ?? ['second', 1_000]
   return counted(Math.max(0, Math.floor(ms / unitMs)), name)
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`
 }

@@ -66,11 +66,6 @@ export function bytesText(bytes: number): string {
   return `${unit === 0 ? Math.round(value) : value.toFixed(1)} ${UNITS[unit]}`
 }
 
-/** '1 backup', '2 backups'. */
-export function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`
-}
-
 export function entriesText(count: number): string {
   return `${Math.round(count)} entries`
 }

@@ -3,6 +3,7 @@
  * backups.
  */
 import { type Clock, withWallTime } from '../../lib/clock.ts'
+import { counted } from '../../lib/counted.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
 import { type ArchiveSegment, listArchiveSegments } from '../../storage/backup/archive-segments.ts'
@@ -12,7 +13,6 @@ import { type StatusReport, statusOf } from '../cluster/probe.ts'
 import { confirm } from '../confirm.ts'
 import { CliError, exitCodes, note, printResult, usageError } from '../exit.ts'
 import { fromCallback } from '../from-callback.ts'
-import { counted } from '../progress.ts'
 import { visibleText } from '../sql/text-width.ts'
 import type { TargetOptions } from '../target.ts'
 import { exactTime } from '../timestamp.ts'

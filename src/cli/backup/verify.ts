@@ -1,6 +1,7 @@
 /** Implementation of `kvorum backup verify`. Text read from files is escaped before it is printed. */
 
 import { errorCode } from '../../lib/coded-error.ts'
+import { counted } from '../../lib/counted.ts'
 import {
   type BackupDamage,
   type BackupVerification,
@@ -8,7 +9,7 @@ import {
 } from '../../storage/backup/verify-backups.ts'
 import { CliError, exitCodes, note, print, usageError } from '../exit.ts'
 import { fromCallback } from '../from-callback.ts'
-import { bytesText, counted, ProgressBar } from '../progress.ts'
+import { bytesText, ProgressBar } from '../progress.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { type BackupReadOptions, type OpenedDestination, openForReading } from './open-destination.ts'
 

@@ -3,11 +3,12 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { Connection } from '../../client/connection.ts'
+import { counted } from '../../lib/counted.ts'
 import { fetchStatus } from '../cluster/probe.ts'
 import { CliError, exitCodes, note, printResult, usageError } from '../exit.ts'
 import { interruptSignal } from '../interrupted.ts'
 import { isJsonOutput } from '../output/json.ts'
-import { bytesText, counted, ProgressBar } from '../progress.ts'
+import { bytesText, ProgressBar } from '../progress.ts'
 import { type ConnectionRoute, RawConnection, routeTo } from '../redis/raw-connection.ts'
 import { shellQuote } from '../shell-quote.ts'
 import { formatTable } from '../table.ts'

@@ -1,8 +1,8 @@
 /** Helpers that turn the HTTP API's key items into output fields. */
 import type { ItemJson } from '../../client/keys/entry.ts'
 import type { KeyJson } from '../../client/keys/key.ts'
+import { counted } from '../../lib/counted.ts'
 import { bytesIn } from '../output/json.ts'
-import { counted } from '../progress.ts'
 
 export function keyOf(json: KeyJson): Buffer {
   return bytesIn(json, 'key') ?? Buffer.alloc(0)

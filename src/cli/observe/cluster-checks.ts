@@ -1,9 +1,9 @@
 /** Cluster-wide checks of `kvorum doctor`. The thresholds match deploy/prometheus/alerts.yml. */
 
 import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { counted } from '../../lib/counted.ts'
 import type { Member } from '../../protocol/members.ts'
 import { exitCodeOf, exitCodes } from '../exit.ts'
-import { counted } from '../progress.ts'
 import { shellQuote } from '../shell-quote.ts'
 import { backupCheck } from './backup-check.ts'
 import { cacheCheck } from './cache-check.ts'

@@ -1,7 +1,8 @@
 /** Implementation of `kvorum check`: runs CHECK DATABASE on one node, and shows its progress and the problems. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { counted } from '../../lib/counted.ts'
 import { CliError, exitCodes, printResult } from '../exit.ts'
-import { counted, ProgressBar } from '../progress.ts'
+import { ProgressBar } from '../progress.ts'
 import { exitStatusOf } from '../sql/response.ts'
 import { sqlServers } from '../sql/servers.ts'
 import { SqlSession } from '../sql/session.ts'

@@ -2,8 +2,8 @@
  * Implementation of `kvorum doctor`: collects diagnostics, runs every check, and prints findings with suggested fixes.
  */
 import { ConnectionError } from '../../client/connection.ts'
+import { counted } from '../../lib/counted.ts'
 import { CliError, exitCodes, printResult } from '../exit.ts'
-import { counted } from '../progress.ts'
 import { visibleText } from '../sql/text-width.ts'
 import type { TargetOptions } from '../target.ts'
 import { clusterChecks, refusalOf } from './cluster-checks.ts'

@@ -1,6 +1,8 @@
 /** Per-node checks of `kvorum doctor`. The thresholds match deploy/prometheus/alerts.yml. */
+
+import { counted } from '../../lib/counted.ts'
 import { isLoopbackHost } from '../../lib/host-port.ts'
-import { bytesText, counted } from '../progress.ts'
+import { bytesText } from '../progress.ts'
 import { shellQuote } from '../shell-quote.ts'
 import {
   type DoctorCheck,

@@ -1,6 +1,7 @@
 /** The check of `kvorum doctor` that says which failures the placement survives (M24). Nodes that are down count. */
+
+import { counted } from '../../lib/counted.ts'
 import type { PlacementReport } from '../../protocol/placement-status.ts'
-import { counted } from '../progress.ts'
 import { balancerState, runningNode } from '../shards/placement-text.ts'
 import { type CheckResult, type DoctorCheck, type NodeDiagnostics, pass, warn } from './findings.ts'
 import { leaderOf } from './observer.ts'
