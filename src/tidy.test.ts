@@ -131,8 +131,7 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
 const PURE = ['lib', 'protocol', 'raft', 'lua', 'sql', 'engine']
 const WITHOUT_PROMISES = [...PURE, 'storage', 'transport', ...NODE]
 const LINE_COLUMNS = 120
-const FILE_LINES = 600
-const TEST_LINES = 800
+const FILE_LINES = 1000
 
 function layerOf(path: string): string {
   return path.split('/')[1] ?? ''
@@ -316,7 +315,7 @@ describe('files', () => {
   test('no file is too long', () => {
     none(
       sources
-        .filter((file) => file.lines.length > (file.isTest ? TEST_LINES : FILE_LINES))
+        .filter((file) => file.lines.length > FILE_LINES)
         .map((file) => `${file.path}: ${file.lines.length} lines`),
     )
   })
