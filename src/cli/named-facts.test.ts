@@ -96,9 +96,10 @@ test('checks of readiness are explained in the metrics, and those in the runbook
   )
 })
 
-test('every engine level has a row in docs/operations/upgrade.md', () => {
+test('every engine level has a row in CHANGELOG.md', () => {
+  const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
   assert.deepEqual(
-    [...textOf('docs/operations/upgrade.md').matchAll(/^\| (\d+) \| /gm)].map(([, level]) => Number(level)),
+    [...changelog.matchAll(/^\| (\d+) \| /gm)].map(([, level]) => Number(level)),
     Array.from({ length: ENGINE_LEVEL }, (_, index) => index + 1),
   )
 })
