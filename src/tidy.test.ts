@@ -54,6 +54,8 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   // It runs in the application's process, so it shares only types with the server.
   embedded: ['lib', 'client', 'cli'],
   testing: [...CORE, ...NODE, 'frontends', 'client', 'console', 'embedded'],
+  // Benchmarks and development tools. Nothing imports them.
+  tools: [...CORE, ...NODE, 'lua', 'frontends', 'client', 'server', 'cli', 'embedded', 'testing'],
 }
 /**
  * Imports of types that may cross layers: transport/network.ts uses the callback type of storage/disk.ts, and
@@ -137,9 +139,9 @@ function layerOf(path: string): string {
   return path.split('/')[1] ?? ''
 }
 
-/** The entry points of testing/ and its tools, such as simulations and benchmarks, may import any layer. */
+/** The programs that tests start may import any layer. */
 function isEntryPoint(path: string): boolean {
-  return /^src\/testing\/(tools\/|.*-main\.ts$)/.test(path)
+  return /^src\/testing\/.*-main\.ts$/.test(path)
 }
 
 /** Fails with every finding, one per line. */
@@ -223,7 +225,7 @@ describe('layers', () => {
     const offline = /^src\/node\/(restore|inspect)\//
     none(
       program
-        .filter(({ path }) => !['replica', 'testing'].includes(layerOf(path)) && !offline.test(path))
+        .filter(({ path }) => !['replica', 'testing', 'tools'].includes(layerOf(path)) && !offline.test(path))
         .flatMap((file) => [
           ...localImports(file)
             .filter(({ path }) => layerOf(path) === 'replica' && !entrances.includes(path))
@@ -236,7 +238,7 @@ describe('layers', () => {
   test('only node/ opens the log of a fixed group', () => {
     none(
       program
-        .filter(({ path }) => !['node', 'testing'].includes(layerOf(path)))
+        .filter(({ path }) => !['node', 'testing', 'tools'].includes(layerOf(path)))
         .flatMap((file) => matches(file, /\.group\((\d|META_GROUP)/)),
     )
   })
@@ -253,6 +255,7 @@ describe('layers', () => {
       'src/services/blocking/waiter.ts',
       'src/replica/replica-loop.ts',
       'src/testing/',
+      'src/tools/',
     ]
     const files = program.filter(({ path }) => !exempt.some((prefix) => path.startsWith(prefix)))
     none(importCycles(files, true).map((cycle) => cycle.join(' -> ')))
@@ -341,13 +344,10 @@ describe('files', () => {
     )
   })
 
-  test('only the command line and entry points use the console', () => {
+  test('only the command line, tools and entry points use the console', () => {
     none(
       program
-        .filter(
-          (file) =>
-            layerOf(file.path) !== 'cli' && !isEntryPoint(file.path) && !file.path.endsWith('-main.ts'),
-        )
+        .filter(({ path }) => !['cli', 'tools'].includes(layerOf(path)) && !path.endsWith('-main.ts'))
         .flatMap((file) => matches(file, /\bconsole\.\w+/)),
     )
   })
@@ -362,6 +362,7 @@ describe('files', () => {
       'src/embedded/index.ts',
       'src/console/main.tsx',
       'src/server/chunk-loader.ts',
+      'src/tools/main.ts',
     ]
     const used = new Set(
       sources.flatMap((file) => [...localImports(file).map((entry) => entry.path), ...namedFiles(file)]),

@@ -140,10 +140,8 @@ function checkoutProblems(command: string): string[] {
   if (missing.length > 0) return missing
   const [, program, own] = /run\.mjs (\S+)\.js ?(\S+)?/.exec(script) ?? []
   const tool =
-    program === 'testing/tools-main'
-      ? (own ?? (literal[0] === given[0] ? literal.shift() : undefined))
-      : undefined
-  const entry = tool === undefined ? program : `testing/tools/${tool}`
+    program === 'tools/main' ? (own ?? (literal[0] === given[0] ? literal.shift() : undefined)) : undefined
+  const entry = tool === undefined ? program : `tools/${tool}`
   const path = entry === undefined ? /scripts\/\S+\.mjs/.exec(script)?.[0] : `src/${entry}.ts`
   const source = path === undefined ? '' : read(path)
   const names = literal.filter((word) => !isFile(word)).map((word) => word.replace(/^--/, ''))

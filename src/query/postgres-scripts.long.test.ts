@@ -1,4 +1,4 @@
-/** The `postgres` dialect against the answers that PostgreSQL gave to the scripts in postgres-scripts/. */
+/** The `postgres` dialect against the answers that PostgreSQL gave to the scripts in postgres/scripts/. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { extendedTest } from '../testing/extended.ts'

@@ -1,4 +1,4 @@
-/** The answers in postgres-scripts/ are those of a real PostgreSQL server. */
+/** The answers in postgres/scripts/ are those of a real PostgreSQL server. */
 import { readFileSync } from 'node:fs'
 import { SeededRandom } from '../lib/random.ts'
 import { extendedTest as test } from '../testing/extended.ts'

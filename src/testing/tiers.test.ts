@@ -17,7 +17,7 @@ function spawnsProcesses(path: string): boolean {
     if (file.imports.some(({ from, typeOnly }) => from === 'node:child_process' && !typeOnly)) return true
     for (const entry of localImports(file)) {
       if (!entry.typeOnly && entry.path === 'src/embedded/index.ts') return true
-      if (!entry.typeOnly && entry.path.includes('/testing/')) loaded.add(entry.path)
+      if (!entry.typeOnly && /\/(testing|tools)\//.test(entry.path)) loaded.add(entry.path)
     }
   }
   return false

@@ -1,4 +1,4 @@
-/** What PostgreSQL's catalogs show to whom. postgres-scripts/catalogs.sql compares their contents with PostgreSQL's. */
+/** What PostgreSQL's catalogs show to whom. postgres/scripts/catalogs.sql compares their contents with PostgreSQL's. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** Write plans under policies (F28). postgres-scripts/row-security-keys.sql compares their answers with PostgreSQL. */
+/** Write plans under policies (F28). postgres/scripts/row-security-keys.sql compares their answers with PostgreSQL. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'

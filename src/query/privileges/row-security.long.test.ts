@@ -1,4 +1,4 @@
-/** Row-level security, beyond what postgres-scripts/row-security.sql compares with PostgreSQL. */
+/** Row-level security, beyond what postgres/scripts/row-security.sql compares with PostgreSQL. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SchemaDdl } from '../../sql/printer/object-ddl.ts'

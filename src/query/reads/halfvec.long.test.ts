@@ -1,4 +1,4 @@
-/** What postgres-scripts/vectors-half.sql cannot compare with pgvector: upgrades, messages and stored rows. */
+/** What postgres/scripts/vectors-half.sql cannot compare with pgvector: upgrades, messages and stored rows. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** Ranges (F44): versions, limits and binary input. postgres-scripts/ranges.sql has PostgreSQL's answers. */
+/** Ranges (F44): versions, limits and binary input. postgres/scripts/ranges.sql has PostgreSQL's answers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RANGE_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'

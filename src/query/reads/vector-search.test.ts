@@ -1,4 +1,4 @@
-/** Vector search in both dialects. postgres-scripts/vectors.sql compares the type and its functions with pgvector. */
+/** Vector search in both dialects. postgres/scripts/vectors.sql compares the type and its functions with pgvector. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

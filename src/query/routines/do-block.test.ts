@@ -1,4 +1,4 @@
-/** Tests of DO in HTTP requests, and of nested statements. postgres-scripts/plpgsql.sql tests the language. */
+/** Tests of DO in HTTP requests, and of nested statements. postgres/scripts/plpgsql.sql tests the language. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

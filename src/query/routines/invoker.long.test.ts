@@ -1,4 +1,4 @@
-/** Calls of stored routines: keys, privileges, restarts and limits. postgres-scripts/ has PostgreSQL's answers. */
+/** Calls of stored routines: keys, privileges, restarts and limits. postgres/scripts/ has PostgreSQL's answers. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { setImmediate as tick } from 'node:timers/promises'

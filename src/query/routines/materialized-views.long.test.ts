@@ -1,4 +1,4 @@
-/** Tests of materialized views (F12): privileges, concurrency and long use. Their SQL is in postgres-scripts/. */
+/** Tests of materialized views (F12): privileges, concurrency and long use. Their SQL is in postgres/scripts/. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { internalCommands } from '../../engine/commands/command-table.ts'

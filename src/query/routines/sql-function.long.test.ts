@@ -1,4 +1,4 @@
-/** The plans and limits of calls. postgres-scripts/routine-calls.sql has PostgreSQL's answers. */
+/** The plans and limits of calls. postgres/scripts/routine-calls.sql has PostgreSQL's answers. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** The privileges, versions and limits of extensions. postgres-scripts/extensions.sql has PostgreSQL's answers. */
+/** The privileges, versions and limits of extensions. postgres/scripts/extensions.sql has PostgreSQL's answers. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** Tests of unique keys on the routes that PostgreSQL lacks. postgres-scripts/unique-keys.sql has the rest. */
+/** Tests of unique keys on the routes that PostgreSQL lacks. postgres/scripts/unique-keys.sql has the rest. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

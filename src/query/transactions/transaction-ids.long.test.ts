@@ -1,4 +1,4 @@
-/** Transaction ids and system columns on every route of a write. The rest is in postgres-scripts/. */
+/** Transaction ids and system columns on every route of a write. The rest is in postgres/scripts/. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -11,7 +11,7 @@ import { NameTable } from '../../frontends/resp/names.ts'
 import { ParseResult, RespParser } from '../../frontends/resp/parser.ts'
 import { assert, must } from '../../lib/assert.ts'
 import { type CommandSpec, decodeCommand, encodeCommand } from '../../protocol/commands.ts'
-import { keyOf, RandomValues, setRequest } from '../bench/requests.ts'
+import { keyOf, RandomValues, setRequest } from '../load/requests.ts'
 import { patch } from '../patch.ts'
 import { StoreFixture } from '../storage/store-fixture.ts'
 

@@ -2,7 +2,7 @@
  * Interleavings: statements of several sessions in a fixed order, and a transcript of their answers. After each
  * statement, the run waits until every session is either idle or waiting for a lock.
  *
- * The files in query/transactions/interleavings/ are such transcripts, which `npm run postgres:record` has taken from
+ * The files in testing/postgres/interleavings/ are such transcripts, which `npm run postgres:record` has taken from
  * PostgreSQL. A case starts with `==` and its title. A step is the letter of a session, a colon and one line of SQL.
  */
 
@@ -16,7 +16,7 @@ import { answerLines, type ScriptSession } from './scripts.ts'
 import type { WireAnswer, WireClient } from './wire-client.ts'
 
 export const INTERLEAVINGS = fileURLToPath(
-  new URL('../../../src/query/transactions/interleavings/', import.meta.url),
+  new URL('../../../src/testing/postgres/interleavings/', import.meta.url),
 )
 
 export interface InterleavedStep {

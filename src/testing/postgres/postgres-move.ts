@@ -8,10 +8,10 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { must } from '../../lib/assert.ts'
 import type { PostgresVersion } from '../../protocol/postgres-versions.ts'
-import { type PostgresServer, postgresPrograms, startPostgres } from '../bench/postgres.ts'
 import { freePorts } from '../free-ports.ts'
 import { NO_REFUSALS, openCluster, type TestCluster } from '../processes/cluster.ts'
 import { until } from '../processes/wait.ts'
+import { type PostgresServer, postgresPrograms, startPostgres } from './postgres-server.ts'
 import { WireClient } from './wire-client.ts'
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/kvorum.js', import.meta.url))

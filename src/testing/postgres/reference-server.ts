@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { type PostgresVersion, serverVersion } from '../../protocol/postgres-versions.ts'
-import { postgresPrograms, startPostgres } from '../bench/postgres.ts'
+import { postgresPrograms, startPostgres } from './postgres-server.ts'
 import { versionOf } from './scripts.ts'
 import { WireClient } from './wire-client.ts'
 

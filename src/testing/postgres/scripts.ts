@@ -1,5 +1,5 @@
 /**
- * Dialect scripts: SQL files in query/postgres-scripts/ in which each statement is followed by PostgreSQL's answer.
+ * Dialect scripts: SQL files in testing/postgres/scripts/ in which each statement is followed by PostgreSQL's answer.
  * `npm run postgres:record` writes the answers, from a real server.
  *
  * A statement ends with a line that ends in a semicolon. The lines of its answer start with `-->`: the names and types
@@ -20,7 +20,7 @@ import { extensionOfType } from '../../sql/schema/extensions.ts'
 import { postgresTypeText, typeOfOid, withModifier } from '../../sql/types/postgres/builtin-types.ts'
 import type { WireAnswer, WireClient, WireColumn } from './wire-client.ts'
 
-export const SCRIPTS = fileURLToPath(new URL('../../../src/query/postgres-scripts/', import.meta.url))
+export const SCRIPTS = fileURLToPath(new URL('../../../src/testing/postgres/scripts/', import.meta.url))
 const MARK = '-->'
 const REFUSED = `${MARK} refused`
 const DIFFERS_IN_NEWER = /^-- Newer minor versions/m

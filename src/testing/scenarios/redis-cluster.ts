@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { Connection } from '../../client/connection.ts'
 import { SeededRandom } from '../../lib/random.ts'
-import { SYNC_ALWAYS } from '../bench/redis-replicas.ts'
+import { SYNC_ALWAYS } from '../load/redis-replicas.ts'
 import { RULE_TIMES } from '../processes/cluster.ts'
 import { VirtualHosts } from '../processes/network-namespaces.ts'
 import {

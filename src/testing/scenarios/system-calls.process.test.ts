@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { systemCalls } from '../bench/costs.ts'
-import { getRequest, keyOf } from '../bench/requests.ts'
-import { respLoad, times } from '../bench/resp-load.ts'
 import { extendedTest as test } from '../extended.ts'
+import { systemCalls } from '../load/costs.ts'
+import { getRequest, keyOf } from '../load/requests.ts'
+import { respLoad, times } from '../load/resp-load.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { ENTRY } from '../processes/node-process.ts'
 
-const SPLIT_WRITES = fileURLToPath(new URL('../bench/split-writes-main.js', import.meta.url))
+const SPLIT_WRITES = fileURLToPath(new URL('../load/split-writes-main.js', import.meta.url))
 const READS = 10_000
 /** One read of the request and one write of the reply, plus an allowance for the node's background work. */
 const MOST = 2.6

@@ -6,13 +6,13 @@ import { createHash } from 'node:crypto'
 import { after, before } from 'node:test'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
-import { startPostgres } from '../../../testing/bench/postgres.ts'
 import { extendedTest as test } from '../../../testing/extended.ts'
 import {
   FIXTURE_CODE,
   FIXTURE_CODE_ANSWER,
   FIXTURE_CODE_USE,
 } from '../../../testing/postgres/fixture-code.ts'
+import { startPostgres } from '../../../testing/postgres/postgres-server.ts'
 import type { TestCluster } from '../../../testing/processes/cluster.ts'
 import { openSharedCluster, postgresPortOf } from '../../../testing/processes/shared-cluster.ts'
 import { testDirectory } from '../../../testing/test-directory.ts'

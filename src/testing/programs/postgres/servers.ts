@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { DEFAULT_POSTGRES_VERSION, type PostgresVersion } from '../../../protocol/postgres-versions.ts'
-import { postgresPrograms, startPostgres } from '../../bench/postgres.ts'
 import { freePorts } from '../../free-ports.ts'
+import { postgresPrograms, startPostgres } from '../../postgres/postgres-server.ts'
 import { WireClient } from '../../postgres/wire-client.ts'
 import { type TestCluster, withCluster } from '../../processes/cluster.ts'
 import { postgresPortOf } from '../../processes/shared-cluster.ts'
