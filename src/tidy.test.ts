@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
 import { describe, test } from 'node:test'
-import { projectRoot } from './cli/project-root.ts'
+import { projectRoot } from './testing/project-root.ts'
 import type { SourceFile } from './testing/source-tree.ts'
 import {
   codeOnly,
@@ -49,13 +49,29 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   client: ['lib', 'protocol'],
   console: ['lib', 'protocol', 'client'],
   server: [...CORE, ...NODE, 'frontends'],
+  // What commands need to work with a running cluster. It reads the files that a node on this machine has written.
+  remote: [...CORE, 'api', 'frontends', 'client', 'server'],
+  // `restore --missing` opens a backup as a node in its own process.
+  transfer: [...CORE, ...NODE, 'client', 'server', 'remote'],
   // The command line starts the server in its own process, so it may import it.
-  cli: [...CORE, ...NODE, 'frontends', 'client', 'server'],
+  cli: [...CORE, ...NODE, 'frontends', 'client', 'server', 'remote', 'transfer'],
   // It runs in the application's process, so it shares only types with the server.
-  embedded: ['lib', 'client', 'cli'],
+  embedded: ['lib', 'client', 'remote', 'cli'],
   testing: [...CORE, ...NODE, 'frontends', 'client', 'console', 'embedded'],
   // Benchmarks and development tools. Nothing imports them.
-  tools: [...CORE, ...NODE, 'lua', 'frontends', 'client', 'server', 'cli', 'embedded', 'testing'],
+  tools: [
+    ...CORE,
+    ...NODE,
+    'lua',
+    'frontends',
+    'client',
+    'server',
+    'remote',
+    'transfer',
+    'cli',
+    'embedded',
+    'testing',
+  ],
 }
 /**
  * Imports of types that may cross layers: transport/network.ts uses the callback type of storage/disk.ts, and

@@ -10,8 +10,8 @@ import { httpRequest } from '../testing/clients/http-client.ts'
 import { extendedTest as test } from '../testing/extended.ts'
 import { openCluster, TestCluster } from '../testing/processes/cluster.ts'
 import { NodeProcess } from '../testing/processes/node-process.ts'
+import { runCli } from '../testing/processes/run-cli.ts'
 import { until } from '../testing/processes/wait.ts'
-import { runCli } from './testing/run-cli.ts'
 
 let cluster: TestCluster
 

@@ -3,9 +3,10 @@
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { type Command, InvalidArgumentError } from 'commander'
+import { usageError } from '../remote/cli-error.ts'
 import { hostName, nodeName } from '../server/config-values.ts'
 import { CA_NAME, pathsOf } from './cert/paths.ts'
-import { narrate, printResult, usageError } from './exit.ts'
+import { narrate, printResult } from './exit.ts'
 import { wholeNumber, withExamples, withJson } from './subcommand.ts'
 
 const DEFAULT_DIRECTORY = './kvorum-certs'

@@ -2,11 +2,6 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { SHARDS_MAX } from '../protocol/shards.ts'
-import { CACHE_FIELDS } from '../server/cache-fields.ts'
-import { type Setting, settings } from '../server/config-settings.ts'
-import { cleanCluster, killOne, removeEmptyDirectory, showStatus, stopCluster } from './cluster/commands.ts'
-import { runInForeground } from './cluster/foreground.ts'
-import { launchCluster } from './cluster/launch.ts'
 import {
   compatInline,
   DEFAULT_CLUSTER_DIRECTORY,
@@ -14,7 +9,12 @@ import {
   type LayoutOptions,
   NODES_MAX,
   requireLayout,
-} from './cluster/layout.ts'
+} from '../remote/cluster-layout.ts'
+import { CACHE_FIELDS } from '../server/cache-fields.ts'
+import { type Setting, settings } from '../server/config-settings.ts'
+import { cleanCluster, killOne, removeEmptyDirectory, showStatus, stopCluster } from './cluster/commands.ts'
+import { runInForeground } from './cluster/foreground.ts'
+import { launchCluster } from './cluster/launch.ts'
 import { withLock } from './cluster/lock.ts'
 import { showLogs } from './cluster/logs.ts'
 import { narrate } from './exit.ts'

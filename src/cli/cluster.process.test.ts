@@ -9,12 +9,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, beforeEach, describe, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { loadLayout } from '../remote/cluster-layout.ts'
 import { freePorts } from '../testing/free-ports.ts'
+import { type CliResult, runCli, startCli } from '../testing/processes/run-cli.ts'
 import { until } from '../testing/processes/wait.ts'
-import { loadLayout } from './cluster/layout.ts'
+import { projectRoot } from '../testing/project-root.ts'
 import { findProcess, stopNodes } from './cluster/processes.ts'
-import { projectRoot } from './project-root.ts'
-import { type CliResult, runCli, startCli } from './testing/run-cli.ts'
 
 const program = fileURLToPath(new URL('./testing/fake-node.js', import.meta.url))
 

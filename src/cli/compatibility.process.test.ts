@@ -11,9 +11,9 @@ import { refusedCommands } from '../frontends/registry/redis-commands.ts'
 import { keysWithFlags } from '../protocol/command-keys.ts'
 import { limits } from '../protocol/limits.ts'
 import { REDIS_VERSION } from '../protocol/redis-version.ts'
+import { projectRoot } from '../testing/project-root.ts'
 import { findRedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 import { publicSpecs } from './compatibility.ts'
-import { projectRoot } from './project-root.ts'
 
 const served = new Set(publicSpecs().map(({ name }) => name))
 const refused = new Set(refusedCommands.flatMap(({ names }) => names.split(' ')))

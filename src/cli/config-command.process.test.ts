@@ -7,8 +7,8 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { encodeIdentity, FORMAT_VERSION, IDENTITY } from '../storage/data-directory.ts'
+import { type CliResult, runCli } from '../testing/processes/run-cli.ts'
 import { testDirectory } from '../testing/test-directory.ts'
-import { type CliResult, runCli } from './testing/run-cli.ts'
 
 const folder = testDirectory()
 

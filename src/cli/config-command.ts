@@ -1,10 +1,11 @@
 /** `kvorum config check`: prints a node's effective settings, their sources and any problems. It is read-only. */
 
 import type { Command } from 'commander'
+import { usageError } from '../remote/cli-error.ts'
 import { examineConfig, type ResolvedConfig } from '../server/config.ts'
 import { fileKey, settingRows } from '../server/config-settings.ts'
 import { withStoredNodeId } from '../server/stored-node-id.ts'
-import { note, print, usageError } from './exit.ts'
+import { note, print } from './exit.ts'
 import { addSettingOptions, flagsOf, sourcesOf } from './start-command.ts'
 import { withExamples } from './subcommand.ts'
 import { formatTable } from './table.ts'

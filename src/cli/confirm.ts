@@ -1,7 +1,7 @@
 /** Confirmation prompt for irreversible operations. */
 
 import { createInterface } from 'node:readline/promises'
-import { usageError } from './exit.ts'
+import { usageError } from '../remote/cli-error.ts'
 
 /** Throws if standard input is not a terminal. */
 export async function confirm(question: string): Promise<boolean> {

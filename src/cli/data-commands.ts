@@ -4,16 +4,17 @@ import { type Command, Option } from 'commander'
 import type { Argument } from '../client/connection.ts'
 import { type Reply, ReplyError, replyText } from '../client/reply.ts'
 import { formatHostPort } from '../lib/host-port.ts'
-import { CliError, exitCodes, printBytes, printResult } from './exit.ts'
-import { bytesJson, isJsonOutput } from './output/json.ts'
-import { targetOf, wholeNumber, withExamples, withJson } from './subcommand.ts'
+import { CliError, exitCodes } from '../remote/cli-error.ts'
 import {
   candidateOf,
   connectCandidate,
   resolveAdvertised,
   type TargetOptions,
   withConnection,
-} from './target.ts'
+} from '../remote/target.ts'
+import { printBytes, printResult } from './exit.ts'
+import { bytesJson, isJsonOutput } from './output/json.ts'
+import { targetOf, wholeNumber, withExamples, withJson } from './subcommand.ts'
 
 export function addDataCommands(program: Command): void {
   addGet(program)

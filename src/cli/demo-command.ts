@@ -3,11 +3,12 @@
  * Every reply is checked.
  */
 import { Argument, type Command } from 'commander'
+import { CliError, exitCodes } from '../remote/cli-error.ts'
 import { type DemoCluster, findDemoCluster, onTemporaryCluster } from './demo/demo-cluster.ts'
 import { runInteractive } from './demo/interactive.ts'
 import { runScenes, scenes } from './demo/scenes.ts'
 import { tour } from './demo/tour.ts'
-import { CliError, exitCodes, narrate } from './exit.ts'
+import { narrate } from './exit.ts'
 import { PORT_MAX, wholeNumber, withExamples, withJson } from './subcommand.ts'
 
 export function addDemoCommand(program: Command): void {

@@ -5,8 +5,8 @@ import { describe } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { extendedTest as test } from '../testing/extended.ts'
 import { freePorts } from '../testing/free-ports.ts'
+import { runCli, startCli } from '../testing/processes/run-cli.ts'
 import { testDirectory } from '../testing/test-directory.ts'
-import { runCli, startCli } from './testing/run-cli.ts'
 
 const program = fileURLToPath(new URL('../testing/processes/node-main.js', import.meta.url))
 

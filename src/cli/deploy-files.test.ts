@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { parse } from 'yaml'
 import { resolveConfig } from '../server/config.ts'
-import { projectRoot } from './project-root.ts'
+import { projectRoot } from '../testing/project-root.ts'
 
 interface ComposeService {
   readonly environment: Readonly<Record<string, string>>

@@ -11,8 +11,8 @@ import {
   pagePaths,
   problemOf,
 } from '../testing/docs/code-blocks.ts'
+import { projectRoot } from '../testing/project-root.ts'
 import { filesBelow } from '../testing/source-tree.ts'
-import { projectRoot } from './project-root.ts'
 
 const root = projectRoot()
 

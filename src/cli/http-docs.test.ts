@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { routes } from '../frontends/http/v1/routes.ts'
-import { projectRoot } from './project-root.ts'
+import { projectRoot } from '../testing/project-root.ts'
 
 test('docs/guides/http-api.md names every route', () => {
   const text = readFileSync(join(projectRoot(), 'docs/guides/http-api.md'), 'utf8')

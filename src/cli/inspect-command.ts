@@ -5,10 +5,11 @@ import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { errorCode } from '../lib/coded-error.ts'
 import type { NodeReport } from '../node/inspect/node-inspection.ts'
-import { exitCodes, note, print, usageError } from './exit.ts'
+import { exitCodes, usageError } from '../remote/cli-error.ts'
+import { visibleText } from '../remote/text-width.ts'
+import { note, print } from './exit.ts'
 import { listOrEmpty } from './optional-files.ts'
 import { shellQuote } from './shell-quote.ts'
-import { visibleText } from './sql/text-width.ts'
 import { withExamples } from './subcommand.ts'
 
 const NAMES_SHOWN = 5

@@ -6,13 +6,13 @@ import { codedError } from '../lib/coded-error.ts'
 import type { InspectedDisk } from '../node/inspect/findings.ts'
 import { inspectNode, type NodeReport } from '../node/inspect/node-inspection.ts'
 import { ALL_GROUPS } from '../node/missing-files.ts'
+import { usageError } from '../remote/cli-error.ts'
+import { visibleText } from '../remote/text-width.ts'
 import { directoryUser } from '../server/seams/directory-lock.ts'
 import { RealJobDisk } from '../server/seams/real-job-disk.ts'
 import { groupFolder } from '../storage/data-directory.ts'
 import type { JobFile } from '../storage/disk.ts'
-import { usageError } from './exit.ts'
 import { ProgressBar } from './progress.ts'
-import { visibleText } from './sql/text-width.ts'
 
 export async function inspectOffline(directory: string): Promise<NodeReport> {
   await refuseRunning(directory)

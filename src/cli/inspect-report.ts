@@ -3,15 +3,15 @@
  * from files is escaped before it is printed.
  */
 
+import { bytesText } from '../lib/bytes-text.ts'
 import type { DataDirectoryPart, InspectionFinding } from '../node/inspect/findings.ts'
 import type { InspectedShard, NodeReport } from '../node/inspect/node-inspection.ts'
 import { ALL_GROUPS } from '../node/missing-files.ts'
 import type { Member } from '../protocol/members.ts'
 import { META_GROUP } from '../protocol/shards.ts'
+import { visibleText } from '../remote/text-width.ts'
 import { inShard, isCrashLoop, positionText } from '../replica/apply-trace.ts'
-import { bytesText } from './progress.ts'
 import { shellQuote } from './shell-quote.ts'
-import { visibleText } from './sql/text-width.ts'
 
 const LABEL_WIDTH = 9
 

@@ -11,8 +11,8 @@ import { describe, test } from 'node:test'
 import { blocksOfPage } from '../testing/docs/code-blocks.ts'
 import { lacksExecutables } from '../testing/processes/executables.ts'
 import { installPackage, withoutNpm } from '../testing/processes/installed-package.ts'
+import { projectRoot } from '../testing/project-root.ts'
 import { testDirectory } from '../testing/test-directory.ts'
-import { projectRoot } from './project-root.ts'
 
 const root = projectRoot()
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))

@@ -1,5 +1,5 @@
 /** Interrupt handling: an abort signal for a graceful stop, and cleanup hooks that release remote resources. */
-import { exitCodes } from './exit.ts'
+import { exitCodes } from '../remote/cli-error.ts'
 
 export const INTERRUPT_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 /** An unresponsive server must not delay the exit for longer than this. */

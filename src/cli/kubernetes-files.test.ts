@@ -16,7 +16,7 @@ import { LEAST_HEAP_BYTES } from '../server/memory-plan.ts'
 import { blocksOfPage } from '../testing/docs/code-blocks.ts'
 import { environmentOf } from '../testing/kubernetes/environment.ts'
 import type { DisruptionBudget, PodContainer, Service, StatefulSet } from '../testing/kubernetes/objects.ts'
-import { projectRoot } from './project-root.ts'
+import { projectRoot } from '../testing/project-root.ts'
 
 const ROOT = projectRoot()
 const PROBES = ['startupProbe', 'livenessProbe', 'readinessProbe'] as const

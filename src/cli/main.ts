@@ -1,8 +1,9 @@
 /** Entry point of `kvorum`: runs one subcommand and turns any failure into a message and an exit status. */
 import { basename } from 'node:path'
 import { CommanderError } from 'commander'
+import { CliError, exitCodeOf, exitCodes, usageError } from '../remote/cli-error.ts'
 import { packageVersion } from '../server/package-file.ts'
-import { CliError, exitCodeOf, exitCodes, printError, usageError } from './exit.ts'
+import { printError } from './exit.ts'
 import { readPostgresCommand } from './initdb/postgres-command.ts'
 import { isJsonOutput, setJsonOutput } from './output/json.ts'
 import { buildProgram } from './program.ts'

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { LOCAL_CLUSTER, PAGE_SETUPS } from '../testing/docs/page-setups.ts'
 import { pagesToRun, SLOW_PAGES, TOGETHER, testPages } from '../testing/docs/page-tests.ts'
-import { projectRoot } from './project-root.ts'
+import { projectRoot } from '../testing/project-root.ts'
 
 const root = projectRoot()
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')

@@ -1,6 +1,6 @@
 /** Tests that run every command in the migration guides. */
 import { testPages } from '../testing/docs/page-tests.ts'
 import { extendedTest as test } from '../testing/extended.ts'
-import { projectRoot } from './project-root.ts'
+import { projectRoot } from '../testing/project-root.ts'
 
 await testPages(projectRoot(), 'migration', test)

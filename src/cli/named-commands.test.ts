@@ -6,9 +6,9 @@ import { describe, test } from 'node:test'
 import type { Command } from 'commander'
 import { settingRows } from '../server/config-settings.ts'
 import { pagePaths } from '../testing/docs/code-blocks.ts'
+import { projectRoot } from '../testing/project-root.ts'
 import { readSources } from '../testing/source-tree.ts'
 import { buildProgram } from './program.ts'
-import { projectRoot } from './project-root.ts'
 import { buildKalamProgram } from './sql/kalam-program.ts'
 
 const root = projectRoot()

@@ -7,9 +7,9 @@ import { ENGINE_LEVEL } from '../engine/level.ts'
 import { errors } from '../protocol/errors.ts'
 import { limits } from '../protocol/limits.ts'
 import { pagePaths } from '../testing/docs/code-blocks.ts'
+import { projectRoot } from '../testing/project-root.ts'
 import { readSources } from '../testing/source-tree.ts'
 import { publicSpecs } from './compatibility.ts'
-import { projectRoot } from './project-root.ts'
 
 const root = projectRoot()
 const pages = pagePaths(root).map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }))

@@ -6,10 +6,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Argument, type Connection, ConnectionError } from '../client/connection.ts'
 import { type Reply, ReplyError, replyText } from '../client/reply.ts'
-import { CliError, exitCodes, note } from './exit.ts'
+import { CliError, exitCodes } from '../remote/cli-error.ts'
+import type { TargetOptions } from '../remote/target.ts'
+import { withConnection } from '../remote/target.ts'
+import { note } from './exit.ts'
 import { ProgressBar, type Terminal } from './progress.ts'
-import type { TargetOptions } from './target.ts'
-import { withConnection } from './target.ts'
 
 /** How often the server reports progress. */
 const PROGRESS_INTERVAL_MS = 1_000

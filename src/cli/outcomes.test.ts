@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { connect } from '../client/client.ts'
 import { statementFailure } from '../frontends/http/sql/failures.ts'
+import { exitCodes } from '../remote/cli-error.ts'
+import { exitStatusOf, outcomeOf } from '../remote/sql/response.ts'
 import { type FrontendFixture, openFixture } from '../testing/frontends/frontend-fixture.ts'
-import { exitCodes } from './exit.ts'
-import { exitStatusOf, outcomeOf } from './sql/response.ts'
 
 let fixture: FrontendFixture
 let url: string

@@ -1,7 +1,8 @@
 /** Tests of the progress bar's text, and that it prints nothing to a pipe. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { bytesText, ProgressBar, progressLine } from './progress.ts'
+import { bytesText } from '../lib/bytes-text.ts'
+import { ProgressBar, progressLine } from './progress.ts'
 
 function terminal(isTTY: boolean, columns = 80) {
   const written: string[] = []

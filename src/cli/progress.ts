@@ -1,11 +1,11 @@
 /** Progress bar for long operations: one line on a terminal, and no output otherwise. */
+import { bytesText } from '../lib/bytes-text.ts'
 
 const STEP_MS = 100
 const CLEAR = '\r\x1b[K'
 const BAR_WIDTH = 24
 /** The remaining time is estimated only after this long. */
 const ESTIMATE_MS = 2_000
-const UNITS = ['bytes', 'kB', 'MB', 'GB', 'TB'] as const
 
 export type Terminal = Pick<NodeJS.WriteStream, 'write' | 'isTTY' | 'columns'>
 
@@ -54,16 +54,6 @@ export function progressLine(
   if (ms < ESTIMATE_MS || done === 0) return line
   const leftSeconds = Math.ceil(((total - done) / done) * (ms / 1000))
   return `${line}, ${textOf((done / ms) * 1000)}/s, ${timeText(leftSeconds)} left`
-}
-
-export function bytesText(bytes: number): string {
-  let unit = 0
-  let value = bytes
-  while (value >= 1000 && unit < UNITS.length - 1) {
-    value /= 1000
-    unit++
-  }
-  return `${unit === 0 ? Math.round(value) : value.toFixed(1)} ${UNITS[unit]}`
 }
 
 export function entriesText(count: number): string {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { settings } from '../server/config-settings.ts'
+import { projectRoot } from '../testing/project-root.ts'
 import { readSources } from '../testing/source-tree.ts'
-import { projectRoot } from './project-root.ts'
 
 /** The files in which the frontends and the node declare the settings that they use. */
 const USERS = ['src/frontends/settings/config.ts', 'src/node/node-options.ts']

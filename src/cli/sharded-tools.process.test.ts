@@ -13,8 +13,8 @@ import { extendedTest as test } from '../testing/extended.ts'
 import { freePorts } from '../testing/free-ports.ts'
 import { openCluster, type TestCluster } from '../testing/processes/cluster.ts'
 import { lacksExecutables, runWithInput } from '../testing/processes/executables.ts'
+import { errorsOf, Workbench } from '../transfer/testing/workbench.ts'
 import { MetricsScrape } from './observe/metrics.ts'
-import { errorsOf, Workbench } from './transfer/testing/workbench.ts'
 
 const JOIN = 'SELECT notes.id, name FROM notes JOIN tags ON tags.id = tag ORDER BY 1'
 const JOINED = [

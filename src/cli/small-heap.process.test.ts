@@ -11,7 +11,7 @@ import { encodeRequest } from '../testing/clients/resp-client.ts'
 import { extendedTest } from '../testing/extended.ts'
 import { withCluster } from '../testing/processes/cluster.ts'
 import type { NodeProcess } from '../testing/processes/node-process.ts'
-import { projectRoot } from './project-root.ts'
+import { projectRoot } from '../testing/project-root.ts'
 
 /** Each half of the young generation counts three times toward the limit. */
 const SMALLEST = `--max-semi-space-size=32 --max-old-space-size=${LEAST_HEAP_BYTES / 2 ** 20 - 96}`

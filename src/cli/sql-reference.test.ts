@@ -7,7 +7,7 @@ import { parse } from '../sql/parser/parse.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import { systemNamespaces } from '../sql/schema/system-tables.ts'
 import { blocksOf } from '../testing/docs/code-blocks.ts'
-import { projectRoot } from './project-root.ts'
+import { projectRoot } from '../testing/project-root.ts'
 
 const PAGE = 'docs/reference/sql-statements.md'
 const markdown = readFileSync(join(projectRoot(), PAGE), 'utf8')

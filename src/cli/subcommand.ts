@@ -1,6 +1,6 @@
 /** Helpers shared by all subcommand definitions. */
 import { type Command, InvalidArgumentError } from 'commander'
-import type { TargetOptions } from './target.ts'
+import type { TargetOptions } from '../remote/target.ts'
 
 /** Commander's error about too many arguments lists them all, and one of them may contain a password. */
 export function withoutListedArguments(error: string): string {

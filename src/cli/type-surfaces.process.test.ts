@@ -13,7 +13,7 @@ import { int32 } from '../testing/postgres/wire-client.ts'
 import { openCluster, type TestCluster } from '../testing/processes/cluster.ts'
 import { until } from '../testing/processes/wait.ts'
 import { testDirectory } from '../testing/test-directory.ts'
-import { errorsOf, Workbench } from './transfer/testing/workbench.ts'
+import { errorsOf, Workbench } from '../transfer/testing/workbench.ts'
 
 const SAMPLES = [...TYPE_SAMPLES, ...UNCOMPARED_SAMPLES]
 const COLUMNS = SAMPLES.flatMap(([type, text], at) => [

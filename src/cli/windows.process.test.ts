@@ -6,9 +6,9 @@ import { replyText } from '../client/reply.ts'
 import { rowsOf, runSql } from '../testing/clients/sql-request.ts'
 import { extendedTest as test } from '../testing/extended.ts'
 import { withCluster } from '../testing/processes/cluster.ts'
+import { runCli } from '../testing/processes/run-cli.ts'
 import { until } from '../testing/processes/wait.ts'
 import { testDirectory } from '../testing/test-directory.ts'
-import { runCli } from './testing/run-cli.ts'
 
 const NODE_OPTIONS = `--import=${new URL('../testing/processes/fake-windows.js', import.meta.url)}`
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { projectRoot } from '../cli/project-root.ts'
+import { projectRoot } from '../testing/project-root.ts'
 
 test('StartSettings has the settings of kvorum start, and no others', () => {
   const read = (path: string): string => readFileSync(join(projectRoot(), path), 'utf8')

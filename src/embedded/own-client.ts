@@ -3,8 +3,8 @@ import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { Agent } from 'node:https'
 import * as tls from 'node:tls'
-import { fetchOver } from '../cli/http-exchange.ts'
 import { type Client, type ClientOptions, connect } from '../client/index.ts'
+import { fetchOver } from '../remote/http-exchange.ts'
 import type { ListeningReport } from '../server/embedded-protocol.ts'
 
 /** All nodes have the same password and certificate. */

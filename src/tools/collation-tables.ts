@@ -6,7 +6,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { projectRoot } from '../cli/project-root.ts'
+import { projectRoot } from '../testing/project-root.ts'
 import { tableSources } from './collation/table-sources.ts'
 
 const [, , common] = process.argv

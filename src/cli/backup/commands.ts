@@ -1,9 +1,9 @@
 /** Definitions of `kvorum backup`, which takes a backup, and of its subcommands `list`, `verify` and `remove`. */
 
 import type { Command } from 'commander'
-import { usageError } from '../exit.ts'
+import { usageError } from '../../remote/cli-error.ts'
+import type { TargetOptions } from '../../remote/target.ts'
 import { isTimeoutGiven, targetOf, wholeNumber, withExamples, withJson } from '../subcommand.ts'
-import type { TargetOptions } from '../target.ts'
 import type { BackupReadOptions } from './open-destination.ts'
 
 /** A node with a large memtable flushes it to disk before it replies. */

@@ -1,13 +1,14 @@
 /** Implementation of `kvorum backup list`. Text read from files is escaped before it is printed. */
 
+import { bytesText } from '../../lib/bytes-text.ts'
+import { exitCodes } from '../../remote/cli-error.ts'
+import { visibleText } from '../../remote/text-width.ts'
 import { type ArchiveSegment, listArchiveSegments } from '../../storage/backup/archive-segments.ts'
 import { type BackupListing, listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'
 import { backupName } from '../../storage/backup/names.ts'
 import { type BackupTarget, pathIn } from '../../storage/backup/types.ts'
-import { exitCodes, note, print } from '../exit.ts'
+import { note, print } from '../exit.ts'
 import { fromCallback } from '../from-callback.ts'
-import { bytesText } from '../progress.ts'
-import { visibleText } from '../sql/text-width.ts'
 import { formatTable } from '../table.ts'
 import { exactTime } from '../timestamp.ts'
 import { logEnds, readSummaries } from './log-ends.ts'

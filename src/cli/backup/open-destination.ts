@@ -1,15 +1,15 @@
 /** Opens the backup destination named on the command line, and turns failures into usage errors. */
 import { existsSync, statSync } from 'node:fs'
 import type { Clock } from '../../lib/clock.ts'
+import { usageError } from '../../remote/cli-error.ts'
+import { visibleText } from '../../remote/text-width.ts'
 import { openDestination, parseBackupName } from '../../server/backup-destination.ts'
 import { isS3Url } from '../../server/s3/s3-settings.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
 import { RealDisk } from '../../server/seams/real-disk.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
 import type { BackupTarget } from '../../storage/backup/types.ts'
-import { usageError } from '../exit.ts'
 import { fromCallback } from '../from-callback.ts'
-import { visibleText } from '../sql/text-width.ts'
 
 export interface BackupReadOptions {
   readonly keyFile?: string

@@ -1,4 +1,6 @@
 /** Backup retention for the CLI: removes old backups from a destination and prints any warning. */
+
+import { visibleText } from '../../remote/text-width.ts'
 import {
   applyRetention,
   type RetentionOptions,
@@ -6,7 +8,6 @@ import {
 } from '../../storage/backup/retention.ts'
 import { note } from '../exit.ts'
 import { fromCallback } from '../from-callback.ts'
-import { visibleText } from '../sql/text-width.ts'
 
 export async function pruneAndWarn(options: RetentionOptions): Promise<RetentionResult> {
   const removed = await fromCallback<RetentionResult>((done) => applyRetention(options, done))

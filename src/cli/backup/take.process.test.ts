@@ -10,12 +10,12 @@ import type { BackupSource } from '../../storage/backup/types.ts'
 import { type BackupVerification, verifyBackups } from '../../storage/backup/verify-backups.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { type CliResult, runCli, startCli } from '../../testing/processes/run-cli.ts'
 import { until } from '../../testing/processes/wait.ts'
 import { TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
 import { STORE_DIRECTORY, StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { testDirectory } from '../../testing/test-directory.ts'
 import { fromCallback } from '../from-callback.ts'
-import { type CliResult, runCli, startCli } from '../testing/run-cli.ts'
 import { openForReading } from './open-destination.ts'
 
 const ENTRIES = 40

@@ -5,10 +5,18 @@
 import { constants, getPriority, setPriority } from 'node:os'
 import { type Connection, ConnectionError } from '../../client/connection.ts'
 import { formatServerUrl } from '../../client/url.ts'
+import { bytesText } from '../../lib/bytes-text.ts'
 import { type Clock, withWallTime } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { counted } from '../../lib/counted.ts'
 import type { Random } from '../../lib/random.ts'
+import { CliError, exitCodeOf, exitCodes, usageError } from '../../remote/cli-error.ts'
+import {
+  candidates,
+  connectCandidate,
+  type ServerCandidate,
+  type TargetOptions,
+} from '../../remote/target.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
 import { DIRECTORY_REASONS } from '../../server/start-failure.ts'
@@ -16,11 +24,10 @@ import type { RetentionResult } from '../../storage/backup/retention.ts'
 import { type TakenBackup, takeBackup } from '../../storage/backup/take-backup.ts'
 import type { BackupHeader, BackupTarget } from '../../storage/backup/types.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
-import { CliError, exitCodeOf, exitCodes, note, print, usageError } from '../exit.ts'
+import { note, print } from '../exit.ts'
 import { fromCallback } from '../from-callback.ts'
 import { interruptSignal } from '../interrupted.ts'
-import { bytesText, ProgressBar } from '../progress.ts'
-import { candidates, connectCandidate, type ServerCandidate, type TargetOptions } from '../target.ts'
+import { ProgressBar } from '../progress.ts'
 import { clusterClock } from './cluster-clock.ts'
 import { openForWriting } from './open-destination.ts'
 import { pruneAndWarn } from './prune.ts'

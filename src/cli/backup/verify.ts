@@ -1,16 +1,18 @@
 /** Implementation of `kvorum backup verify`. Text read from files is escaped before it is printed. */
 
+import { bytesText } from '../../lib/bytes-text.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { counted } from '../../lib/counted.ts'
+import { CliError, exitCodes, usageError } from '../../remote/cli-error.ts'
+import { visibleText } from '../../remote/text-width.ts'
 import {
   type BackupDamage,
   type BackupVerification,
   verifyBackups,
 } from '../../storage/backup/verify-backups.ts'
-import { CliError, exitCodes, note, print, usageError } from '../exit.ts'
+import { note, print } from '../exit.ts'
 import { fromCallback } from '../from-callback.ts'
-import { bytesText, ProgressBar } from '../progress.ts'
-import { visibleText } from '../sql/text-width.ts'
+import { ProgressBar } from '../progress.ts'
 import { type BackupReadOptions, type OpenedDestination, openForReading } from './open-destination.ts'
 
 export async function runVerify(text: string, options: BackupReadOptions): Promise<void> {

@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Connection } from '../../client/connection.ts'
-import { CliError, exitCodeOf, exitCodes } from '../exit.ts'
+import { CliError, exitCodeOf, exitCodes } from '../../remote/cli-error.ts'
+import { connectCandidate, type ServerCandidate, type TargetOptions } from '../../remote/target.ts'
 import { ProgressBar } from '../progress.ts'
 import { shellQuote } from '../shell-quote.ts'
-import { connectCandidate, type ServerCandidate, type TargetOptions } from '../target.ts'
 
 const BATCH_KEYS = 1_000
 const BATCH_BYTES = 1024 * 1024

@@ -3,15 +3,10 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { Connection } from '../../client/connection.ts'
+import { bytesText } from '../../lib/bytes-text.ts'
 import { counted } from '../../lib/counted.ts'
-import { fetchStatus } from '../cluster/probe.ts'
-import { CliError, exitCodes, note, printResult, usageError } from '../exit.ts'
-import { interruptSignal } from '../interrupted.ts'
-import { isJsonOutput } from '../output/json.ts'
-import { bytesText, ProgressBar } from '../progress.ts'
-import { type ConnectionRoute, RawConnection, routeTo } from '../redis/raw-connection.ts'
-import { shellQuote } from '../shell-quote.ts'
-import { formatTable } from '../table.ts'
+import { CliError, exitCodes, usageError } from '../../remote/cli-error.ts'
+import { fetchStatus } from '../../remote/probe.ts'
 import {
   candidateOf,
   candidates,
@@ -19,7 +14,14 @@ import {
   resolveAdvertised,
   type ServerCandidate,
   type TargetOptions,
-} from '../target.ts'
+} from '../../remote/target.ts'
+import { note, printResult } from '../exit.ts'
+import { interruptSignal } from '../interrupted.ts'
+import { isJsonOutput } from '../output/json.ts'
+import { ProgressBar } from '../progress.ts'
+import { type ConnectionRoute, RawConnection, routeTo } from '../redis/raw-connection.ts'
+import { shellQuote } from '../shell-quote.ts'
+import { formatTable } from '../table.ts'
 import { BenchKeys } from './bench-keys.ts'
 import { type BenchLoad, type BenchRequest, runClient } from './load.ts'
 import { BenchRecorder } from './recorder.ts'

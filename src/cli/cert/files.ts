@@ -6,8 +6,8 @@
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { CliError, exitCodes, usageError } from '../../remote/cli-error.ts'
 import { readPem } from '../../server/tls/pem-file.ts'
-import { CliError, exitCodes, usageError } from '../exit.ts'
 import { type CertificateIssuer, type CertificateRequest, issueCertificate, newKey } from './issue.ts'
 import { recordIssued } from './issued.ts'
 import { CA_NAME, type CertificateFiles, pathsOf } from './paths.ts'

@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { CliError, exitCodes, usageError } from '../exit.ts'
+import { CliError, exitCodes, usageError } from '../../remote/cli-error.ts'
 import { certificateIn, loadCa } from './files.ts'
 import { issuedTo } from './issued.ts'
 import { CA_NAME, pathsOf } from './paths.ts'

@@ -1,7 +1,7 @@
 /** Certificates for a local cluster with TLS. They are created once, in DIR/tls, for this machine only. */
 import { existsSync } from 'node:fs'
+import { type ClusterLayout, HOST, type LocalNode, tlsDirectory } from '../../remote/cluster-layout.ts'
 import { pathsOf } from '../cert/paths.ts'
-import { type ClusterLayout, HOST, type LocalNode, tlsDirectory } from './layout.ts'
 
 const DAYS = 3_650
 

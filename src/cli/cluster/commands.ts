@@ -2,9 +2,7 @@
 
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { confirm } from '../confirm.ts'
-import { CliError, exitCodes, note, print, printResult } from '../exit.ts'
-import { noteOptionalPorts, roleWord } from './launch.ts'
+import { CliError, exitCodes } from '../../remote/cli-error.ts'
 import {
   type ClusterLayout,
   dataDirectory,
@@ -16,9 +14,12 @@ import {
   pidFile,
   requireLayout,
   tlsDirectory,
-} from './layout.ts'
+} from '../../remote/cluster-layout.ts'
+import { viewCluster } from '../../remote/probe.ts'
+import { confirm } from '../confirm.ts'
+import { note, print, printResult } from '../exit.ts'
+import { noteOptionalPorts, roleWord } from './launch.ts'
 import { notePostgresUrls } from './postgres-ports.ts'
-import { viewCluster } from './probe.ts'
 import { killNode, runningNodes, stopNodes } from './processes.ts'
 
 export async function stopCluster(

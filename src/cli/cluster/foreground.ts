@@ -6,11 +6,12 @@
  */
 
 import { setTimeout as pause } from 'node:timers/promises'
-import { exitCodes, narrate, note, printResult } from '../exit.ts'
+import { exitCodes } from '../../remote/cli-error.ts'
+import { type ClusterLayout, type LocalNode, loadLayout } from '../../remote/cluster-layout.ts'
+import { viewCluster } from '../../remote/probe.ts'
+import { narrate, note, printResult } from '../exit.ts'
 import { aborted, interruptSignal } from '../interrupted.ts'
-import { type ClusterLayout, type LocalNode, loadLayout } from './layout.ts'
 import { postgresUrl } from './postgres-ports.ts'
-import { viewCluster } from './probe.ts'
 import { findProcess, runningNodes, stopNodes } from './processes.ts'
 
 const WATCH_MS = 1_000

@@ -4,8 +4,8 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { extendedTest as test } from '../../testing/extended.ts'
 import { freePorts } from '../../testing/free-ports.ts'
+import { runCli } from '../../testing/processes/run-cli.ts'
 import { withTemporaryFolder } from '../../testing/processes/temporary-folder.ts'
-import { runCli } from '../testing/run-cli.ts'
 
 test('the backup flags are kept, unless a node cannot start with them or the destination is removed', () =>
   withTemporaryFolder('kept-flags', async (cwd) => {

@@ -8,15 +8,8 @@ import type { ChildProcess } from 'node:child_process'
 import { Connection } from '../../client/connection.ts'
 import { must } from '../../lib/assert.ts'
 import { prettyLine } from '../../lib/pretty-log.ts'
-import { isWindows } from '../../server/seams/platform.ts'
-import { CliError, exitCodes, narrate, note, printResult, usageError } from '../exit.ts'
-import { isJsonOutput } from '../output/json.ts'
-import { poll } from '../poll.ts'
-import { clientPassword, localNode, tlsOptions } from '../target.ts'
-import { consoleUrl } from '../web-console.ts'
-import { makeCertificates } from './certificates.ts'
-import { backupFlagsAfter, flagArguments } from './kept-flags.ts'
-import type { ClusterLayout, LocalNode } from './layout.ts'
+import { CliError, exitCodes, usageError } from '../../remote/cli-error.ts'
+import type { ClusterLayout, LocalNode } from '../../remote/cluster-layout.ts'
 import {
   adaptLayout,
   compatInline,
@@ -27,10 +20,18 @@ import {
   logFile,
   newLayout,
   saveLayout,
-} from './layout.ts'
+} from '../../remote/cluster-layout.ts'
+import { nodeRole, readiness, viewCluster } from '../../remote/probe.ts'
+import { clientPassword, localNode, tlsOptions } from '../../remote/target.ts'
+import { isWindows } from '../../server/seams/platform.ts'
+import { narrate, note, printResult } from '../exit.ts'
+import { isJsonOutput } from '../output/json.ts'
+import { poll } from '../poll.ts'
+import { consoleUrl } from '../web-console.ts'
+import { makeCertificates } from './certificates.ts'
+import { backupFlagsAfter, flagArguments } from './kept-flags.ts'
 import { portHolder } from './ports.ts'
 import { notePostgresUrls, withFreePostgresPorts } from './postgres-ports.ts'
-import { nodeRole, readiness, viewCluster } from './probe.ts'
 import { findProcess, lastLogLines, startNode } from './processes.ts'
 import { StartLines } from './start-lines.ts'
 

@@ -1,8 +1,8 @@
 /** Lock file for a local cluster. Without it, two concurrent starts would each start every node. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { CliError, exitCodes } from '../../remote/cli-error.ts'
 import { processIdentity } from '../../server/process-identity.ts'
-import { CliError, exitCodes } from '../exit.ts'
 
 /** Runs `work` while holding the directory's lock. A lock whose holder has exited is taken over. */
 export async function withLock<T>(directory: string, work: () => Promise<T>): Promise<T> {

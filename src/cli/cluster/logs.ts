@@ -2,10 +2,10 @@
 import { type FSWatcher, openSync, readFileSync, readSync, statSync, watch } from 'node:fs'
 import { parseJsonObject } from '../../lib/json.ts'
 import { prettyLine } from '../../lib/pretty-log.ts'
+import { type ClusterLayout, type LocalNode, logFile } from '../../remote/cluster-layout.ts'
 import { printResult } from '../exit.ts'
 import { isJsonOutput } from '../output/json.ts'
 import { terminalText } from '../output/terminal.ts'
-import { type ClusterLayout, type LocalNode, logFile } from './layout.ts'
 
 export interface LogRequest {
   readonly nodes: readonly LocalNode[]

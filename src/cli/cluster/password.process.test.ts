@@ -4,8 +4,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { freePorts } from '../../testing/free-ports.ts'
+import { runCli } from '../../testing/processes/run-cli.ts'
 import { withTemporaryFolder } from '../../testing/processes/temporary-folder.ts'
-import { runCli } from '../testing/run-cli.ts'
 
 test('R19: a node that had a password does not start without one, until that is confirmed', () =>
   withTemporaryFolder('cluster-password', async (cwd) => {

@@ -3,8 +3,15 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { test } from 'node:test'
+import {
+  adaptLayout,
+  type ClusterLayout,
+  HOST,
+  loadLayout,
+  newLayout,
+  saveLayout,
+} from '../../remote/cluster-layout.ts'
 import { testDirectory } from '../../testing/test-directory.ts'
-import { adaptLayout, type ClusterLayout, HOST, loadLayout, newLayout, saveLayout } from './layout.ts'
 import { withFreePostgresPorts } from './postgres-ports.ts'
 
 const portsIn = ({ nodes }: ClusterLayout): unknown[] => nodes.map(({ postgresPort }) => postgresPort)

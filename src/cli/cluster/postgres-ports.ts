@@ -3,8 +3,9 @@
  * that the user did not choose are replaced when they are in use.
  */
 
-import { CliError, exitCodes, note } from '../exit.ts'
-import { type ClusterLayout, HOST, type LocalNode, portsOf } from './layout.ts'
+import { CliError, exitCodes } from '../../remote/cli-error.ts'
+import { type ClusterLayout, HOST, type LocalNode, portsOf } from '../../remote/cluster-layout.ts'
+import { note } from '../exit.ts'
 import { canListen } from './ports.ts'
 
 /** The first ports of the blocks that are tried instead: 15432, 15442 and so on. */

@@ -6,13 +6,13 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { must } from '../../lib/assert.ts'
+import type { ClusterLayout, LocalNode } from '../../remote/cluster-layout.ts'
+import { dataDirectory, HOST, logFile, pidFile } from '../../remote/cluster-layout.ts'
 import { packageFile } from '../../server/package-file.ts'
 import { processIdentity } from '../../server/process-identity.ts'
 import { readOrEmpty } from '../optional-files.ts'
 import { poll } from '../poll.ts'
 import { certificateFlags } from './certificates.ts'
-import type { ClusterLayout, LocalNode } from './layout.ts'
-import { dataDirectory, HOST, logFile, pidFile } from './layout.ts'
 
 /** Environment variables that apply to a single node and must not be inherited by all of them. */
 const PER_NODE_VARIABLES = [

@@ -10,13 +10,14 @@ import { KVStoreClient } from '../../client/compat/kv-store-client.ts'
 import { must } from '../../lib/assert.ts'
 import { parseHostPort } from '../../lib/host-port.ts'
 import { parseJsonObject } from '../../lib/json.ts'
+import { CliError, exitCodes } from '../../remote/cli-error.ts'
+import { type ClusterLayout, HOST, loadLayout } from '../../remote/cluster-layout.ts'
+import { clientPassword } from '../../remote/target.ts'
 import { launchCluster } from '../cluster/launch.ts'
-import { type ClusterLayout, HOST, loadLayout } from '../cluster/layout.ts'
 import { portHolder } from '../cluster/ports.ts'
 import { stopNodes } from '../cluster/processes.ts'
-import { CliError, exitCodes, narrate, printResult } from '../exit.ts'
+import { narrate, printResult } from '../exit.ts'
 import { aborted, interruptSignal } from '../interrupted.ts'
-import { clientPassword } from '../target.ts'
 
 const PROBE_MS = 1_000
 const NODES = 3

@@ -1,9 +1,9 @@
 /** HTTP watch of one key for the demo. It collects the key's successive values. */
 
-import { HOST, type LocalNode } from '../cluster/layout.ts'
-import { HttpExchange } from '../http-exchange.ts'
+import { HOST, type LocalNode } from '../../remote/cluster-layout.ts'
+import { HttpExchange } from '../../remote/http-exchange.ts'
+import { clientPassword } from '../../remote/target.ts'
 import { poll } from '../poll.ts'
-import { clientPassword } from '../target.ts'
 
 const LIMIT_MS = 10_000
 const POLL_MS = 20

@@ -2,8 +2,8 @@
 import type { JsonValue, KVStoreClient } from '../../client/compat/kv-store-client.ts'
 import { Connection } from '../../client/connection.ts'
 import { parseServerUrl } from '../../client/url.ts'
+import { clientPassword } from '../../remote/target.ts'
 import { narrate } from '../exit.ts'
-import { clientPassword } from '../target.ts'
 import type { DemoCluster } from './demo-cluster.ts'
 
 type Scene = (stage: DemoCluster, client: KVStoreClient) => Promise<void>

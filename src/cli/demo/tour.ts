@@ -4,13 +4,14 @@
  */
 import { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
+import { CliError, exitCodes } from '../../remote/cli-error.ts'
+import type { ClusterLayout, LocalNode } from '../../remote/cluster-layout.ts'
+import { nodeRole } from '../../remote/probe.ts'
+import { clientPassword, localNode } from '../../remote/target.ts'
 import { launchCluster } from '../cluster/launch.ts'
-import type { ClusterLayout, LocalNode } from '../cluster/layout.ts'
-import { nodeRole } from '../cluster/probe.ts'
 import { killNode } from '../cluster/processes.ts'
-import { CliError, exitCodes, narrate } from '../exit.ts'
+import { narrate } from '../exit.ts'
 import { poll } from '../poll.ts'
-import { clientPassword, localNode } from '../target.ts'
 import type { DemoCluster } from './demo-cluster.ts'
 import { KeyWatch } from './key-watch.ts'
 

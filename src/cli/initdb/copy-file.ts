@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createReadStream } from 'node:fs'
 import { resolve } from 'node:path'
-import { endOf, tokensOf } from '../transfer/dumps/dump-lexer.ts'
+import { endOf, tokensOf } from '../../transfer/dumps/dump-lexer.ts'
 
 /** PostgreSQL's image runs its initialization in this directory. */
 export const WORKING_DIRECTORY = '/'

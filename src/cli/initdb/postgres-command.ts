@@ -2,8 +2,9 @@
  * The command of PostgreSQL's image, `postgres -c name=value …`. The settings that protect the server or its data, or
  * that change what a statement stores, stop the start. The others are for session-defaults.ts.
  */
+
+import { usageError } from '../../remote/cli-error.ts'
 import { INITDB_VARIABLE } from '../../server/config-sources.ts'
-import { usageError } from '../exit.ts'
 
 /** The settings behind the options of `postgres` that take a value. */
 const OPTIONS: Readonly<Record<string, string>> = {

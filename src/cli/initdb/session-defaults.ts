@@ -1,7 +1,7 @@
 /** The settings of the command `postgres` that become defaults of sessions. Most others only tune or log. */
 import { IGNORED_SETTINGS } from '../../query/session/ignored-settings.ts'
 import { isCustomSetting, SETTINGS } from '../../query/session/setting-table.ts'
-import { usageError } from '../exit.ts'
+import { usageError } from '../../remote/cli-error.ts'
 
 /** These describe one session or transaction. */
 const NO_DEFAULTS = /^(?:role|session_authorization|transaction_(?:isolation|read_only))$/

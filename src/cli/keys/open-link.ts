@@ -6,11 +6,11 @@ import { Link } from '../../client/link/link.ts'
 import { describeSocketError } from '../../client/socket.ts'
 import { type HostPort, isLoopbackHost, parseHostPort } from '../../lib/host-port.ts'
 import { urlInShard } from '../../protocol/shards.ts'
-import type { StatusReport } from '../cluster/probe.ts'
-import { CliError, exitCodes, usageError } from '../exit.ts'
-import { fetchOver } from '../http-exchange.ts'
-import { type SqlServer, sqlServers } from '../sql/servers.ts'
-import { candidates, type TargetOptions, tlsOptions } from '../target.ts'
+import { CliError, exitCodes, usageError } from '../../remote/cli-error.ts'
+import { fetchOver } from '../../remote/http-exchange.ts'
+import type { StatusReport } from '../../remote/probe.ts'
+import { type SqlServer, sqlServers } from '../../remote/sql/servers.ts'
+import { candidates, type TargetOptions, tlsOptions } from '../../remote/target.ts'
 
 /** The maximum delay of a timer. */
 const NO_LIMIT_MS = 2 ** 31 - 1

@@ -2,13 +2,13 @@
 
 import { type ListedItem, pagesOf } from '../../client/keys/list.ts'
 import { globMatches } from '../../protocol/glob.ts'
+import type { TargetOptions } from '../../remote/target.ts'
 import { note, print, printBytes } from '../exit.ts'
 import { drained } from '../output/backpressure.ts'
 import { isJsonOutput } from '../output/json.ts'
 import { field } from '../output/terminal.ts'
 import { ProgressBar } from '../progress.ts'
 import { shellQuote } from '../shell-quote.ts'
-import type { TargetOptions } from '../target.ts'
 import { contentOf, keyOf, typeOf } from './items.ts'
 import { openLink } from './open-link.ts'
 

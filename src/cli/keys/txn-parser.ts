@@ -3,7 +3,7 @@
  * an empty line: compares, success requests and failure requests. Every error names its line.
  */
 import { splitInline } from '../../frontends/resp/inline.ts'
-import { type CliError, usageError } from '../exit.ts'
+import { type CliError, usageError } from '../../remote/cli-error.ts'
 import { bytesJson } from '../output/json.ts'
 
 export interface ParsedTransaction {

@@ -2,10 +2,10 @@
 import { type ChangeJson, changesOf } from '../../client/keys/changes.ts'
 import { hasCode, KvorumError } from '../../client/link/error.ts'
 import { Subscriptions } from '../../client/link/subscriptions.ts'
+import type { TargetOptions } from '../../remote/target.ts'
 import { note, printResult } from '../exit.ts'
 import { drained } from '../output/backpressure.ts'
 import { field } from '../output/terminal.ts'
-import type { TargetOptions } from '../target.ts'
 import { contentOf, keyOf } from './items.ts'
 import { openLink } from './open-link.ts'
 

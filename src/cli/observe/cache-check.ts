@@ -1,5 +1,5 @@
 /** The `kvorum doctor` check of the cache limit. With shards, it has one result for each group that refuses writes. */
-import { bytesText } from '../progress.ts'
+import { bytesText } from '../../lib/bytes-text.ts'
 import { type DoctorCheck, isMeasured, pass, unchecked, warn } from './findings.ts'
 
 const REMEDY = 'Raise maxmemory, delete keys, or choose a maxmemory-policy that can evict them'

@@ -3,7 +3,7 @@
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { counted } from '../../lib/counted.ts'
 import type { Member } from '../../protocol/members.ts'
-import { exitCodeOf, exitCodes } from '../exit.ts'
+import { exitCodeOf, exitCodes } from '../../remote/cli-error.ts'
 import { shellQuote } from '../shell-quote.ts'
 import { backupCheck } from './backup-check.ts'
 import { cacheCheck } from './cache-check.ts'

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { createServer, type RequestListener, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
+import { exitCodes } from '../../remote/cli-error.ts'
+import { runCli } from '../../testing/processes/run-cli.ts'
 import { withTemporaryFolder } from '../../testing/processes/temporary-folder.ts'
-import { exitCodes } from '../exit.ts'
-import { runCli } from '../testing/run-cli.ts'
 
 async function checkOnTerminal(listener: RequestListener) {
   const server = createServer(listener).listen(0, '127.0.0.1')

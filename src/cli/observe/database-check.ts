@@ -1,13 +1,14 @@
 /** Implementation of `kvorum check`: runs CHECK DATABASE on one node, and shows its progress and the problems. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { counted } from '../../lib/counted.ts'
-import { CliError, exitCodes, printResult } from '../exit.ts'
+import { CliError, exitCodes } from '../../remote/cli-error.ts'
+import { exitStatusOf } from '../../remote/sql/response.ts'
+import { sqlServers } from '../../remote/sql/servers.ts'
+import type { TargetOptions } from '../../remote/target.ts'
+import { visibleText } from '../../remote/text-width.ts'
+import { printResult } from '../exit.ts'
 import { ProgressBar } from '../progress.ts'
-import { exitStatusOf } from '../sql/response.ts'
-import { sqlServers } from '../sql/servers.ts'
 import { SqlSession } from '../sql/session.ts'
-import { visibleText } from '../sql/text-width.ts'
-import type { TargetOptions } from '../target.ts'
 
 const PROGRESS_MS = 500
 

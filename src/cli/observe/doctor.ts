@@ -3,9 +3,10 @@
  */
 import { ConnectionError } from '../../client/connection.ts'
 import { counted } from '../../lib/counted.ts'
-import { CliError, exitCodes, printResult } from '../exit.ts'
-import { visibleText } from '../sql/text-width.ts'
-import type { TargetOptions } from '../target.ts'
+import { CliError, exitCodes } from '../../remote/cli-error.ts'
+import type { TargetOptions } from '../../remote/target.ts'
+import { visibleText } from '../../remote/text-width.ts'
+import { printResult } from '../exit.ts'
 import { clusterChecks, refusalOf } from './cluster-checks.ts'
 import { collectDiagnostics } from './diagnostics.ts'
 import { type ClusterDiagnostics, type DoctorFinding, fail, unchecked } from './findings.ts'

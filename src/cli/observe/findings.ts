@@ -1,5 +1,5 @@
 /** Inputs and results of the `kvorum doctor` checks. A check passes only for the nodes that it could observe. */
-import type { StatusReport } from '../cluster/probe.ts'
+import type { StatusReport } from '../../remote/probe.ts'
 import type { MetricsScrape } from './metrics.ts'
 import type { MemberSnapshot } from './observer.ts'
 

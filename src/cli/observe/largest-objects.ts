@@ -1,8 +1,8 @@
 /** The `largest` check of `kvorum doctor`: names what takes the most disk space, from `system.sizes`. */
-import { bytesText } from '../progress.ts'
-import { sqlServers } from '../sql/servers.ts'
+import { bytesText } from '../../lib/bytes-text.ts'
+import { sqlServers } from '../../remote/sql/servers.ts'
+import type { TargetOptions } from '../../remote/target.ts'
 import { SqlSession } from '../sql/session.ts'
-import type { TargetOptions } from '../target.ts'
 import { type DoctorCheck, pass, type SizedObject, unchecked } from './findings.ts'
 
 /** A cluster that is in trouble must not hold up the other findings for long. */

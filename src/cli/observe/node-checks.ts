@@ -1,8 +1,8 @@
 /** Per-node checks of `kvorum doctor`. The thresholds match deploy/prometheus/alerts.yml. */
 
+import { bytesText } from '../../lib/bytes-text.ts'
 import { counted } from '../../lib/counted.ts'
 import { isLoopbackHost } from '../../lib/host-port.ts'
-import { bytesText } from '../progress.ts'
 import { shellQuote } from '../shell-quote.ts'
 import {
   type DoctorCheck,

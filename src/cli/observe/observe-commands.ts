@@ -1,7 +1,7 @@
 /** Definitions of `kvorum top`, `kvorum doctor` and `kvorum check`, which examine a running cluster. */
 import type { Command } from 'commander'
+import type { TargetOptions } from '../../remote/target.ts'
 import { isTimeoutGiven, targetOf, wholeNumber, withExamples, withJson } from '../subcommand.ts'
-import type { TargetOptions } from '../target.ts'
 
 /** How long one stalled member can delay a sample, unless --timeout is given. */
 const DEFAULT_TIMEOUT_MS = { top: 1_500, doctor: 5_000 }

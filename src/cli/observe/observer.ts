@@ -5,9 +5,9 @@
 import { type Connection, ConnectionError } from '../../client/connection.ts'
 import { ReplyError } from '../../client/reply.ts'
 import { formatHostPort } from '../../lib/host-port.ts'
-import { fetchStatus, type PeerReport, type StatusReport } from '../cluster/probe.ts'
-import { fetchOver } from '../http-exchange.ts'
-import { basicAuthorization } from '../sql/servers.ts'
+import { fetchOver } from '../../remote/http-exchange.ts'
+import { fetchStatus, type PeerReport, type StatusReport } from '../../remote/probe.ts'
+import { basicAuthorization } from '../../remote/sql/servers.ts'
 import {
   candidateOf,
   candidates,
@@ -17,7 +17,7 @@ import {
   type ServerCandidate,
   type TargetOptions,
   tlsOptions,
-} from '../target.ts'
+} from '../../remote/target.ts'
 import { MetricsScrape } from './metrics.ts'
 
 /** The failure for a member that has not reported its client address to the queried node. */

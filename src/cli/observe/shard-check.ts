@@ -1,7 +1,7 @@
 /** The check of `kvorum doctor` for shards (M6). It reports nothing about an unsharded cluster. */
 import type { GroupStatus } from '../../api/execute.ts'
 import { groupCount, groupName, isGroupAvailable } from '../../api/group-summary.ts'
-import { bytesText } from '../progress.ts'
+import { bytesText } from '../../lib/bytes-text.ts'
 import {
   type CheckResult,
   type DoctorCheck,

@@ -1,5 +1,5 @@
 /** The `kvorum doctor` check of the replication slots. It has one result for each slot. */
-import { bytesText } from '../progress.ts'
+import { bytesText } from '../../lib/bytes-text.ts'
 import { type CheckResult, type DoctorCheck, isMeasured, pass, unchecked, warn } from './findings.ts'
 import type { MetricsScrape } from './metrics.ts'
 

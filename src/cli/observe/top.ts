@@ -1,12 +1,13 @@
 /** Implementation of `kvorum top`: prints one sample to a pipe, or refreshes a full-screen view on a terminal. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { exitCodes, printResult } from '../exit.ts'
+import { bytesText } from '../../lib/bytes-text.ts'
+import { exitCodes } from '../../remote/cli-error.ts'
+import type { TargetOptions } from '../../remote/target.ts'
+import { truncateText, visibleText } from '../../remote/text-width.ts'
+import { printResult } from '../exit.ts'
 import { exitInterrupted, INTERRUPT_SIGNALS } from '../interrupted.ts'
 import { isJsonOutput } from '../output/json.ts'
-import { bytesText } from '../progress.ts'
-import { truncateText, visibleText } from '../sql/text-width.ts'
 import { formatTable } from '../table.ts'
-import type { TargetOptions } from '../target.ts'
 import { ClusterObserver } from './observer.ts'
 import { type NodeStats, sampleOf, type TopSample } from './sample.ts'
 

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Command } from 'commander'
 import { freePorts } from '../../testing/free-ports.ts'
+import { runCli } from '../../testing/processes/run-cli.ts'
 import { buildProgram } from '../program.ts'
 import { withCallSubcommand } from '../redis/call-command.ts'
-import { runCli } from '../testing/run-cli.ts'
 
 /** The argument path of every runnable subcommand. */
 function pathsBelow(command: Command): string[][] {

@@ -1,6 +1,6 @@
 /** Terminal escaping for keys, values, names and errors, so that they cannot inject control sequences. */
 import { isUtf8 } from 'node:buffer'
-import { visibleText } from '../sql/text-width.ts'
+import { visibleText } from '../../remote/text-width.ts'
 
 /** The length of the longest UTF-8 sequence. */
 const UTF8_BYTES_MAX = 4

@@ -7,7 +7,7 @@ import { cacheLimitOf } from '../../engine/eviction/limit.ts'
 import type { Logger } from '../../lib/logger.ts'
 import { cacheFlagsOf } from '../../server/cache-fields.ts'
 import type { NodeConfig } from '../../server/config.ts'
-import type { KeyCommands } from '../transfer/keys/key-commands.ts'
+import type { KeyCommands } from '../../transfer/keys/key-commands.ts'
 
 const POLL_MS = 50
 const UNREACHABLE_BYTES = 1e14

@@ -7,7 +7,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { splitInline } from '../../frontends/resp/inline.ts'
 import { decodeText, readFailure } from '../../lib/text-file.ts'
 import { globMatches } from '../../protocol/glob.ts'
-import { usageError } from '../exit.ts'
+import { usageError } from '../../remote/cli-error.ts'
 
 const INCLUDE_DEPTH_MAX = 16
 /** The origin of a directive that is an option. */

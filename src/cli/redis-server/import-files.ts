@@ -1,13 +1,13 @@
 /** The import of Redis' files into an empty node. It stops at the first key or command that cannot be copied. */
 import type { Logger } from '../../lib/logger.ts'
-import { BadInput } from '../transfer/bad-input.ts'
-import type { ClusterLink } from '../transfer/cluster-link.ts'
-import type { ImportInput } from '../transfer/files/input.ts'
-import { importKeyFile } from '../transfer/keys/import-keys.ts'
-import { Loader } from '../transfer/loader.ts'
-import { SKIP_REMEDY } from '../transfer/redis/change-translator.ts'
-import { AppendOnlyImport } from '../transfer/redis/import-aof.ts'
-import { type TransferReporter, TransferStats } from '../transfer/task.ts'
+import { BadInput } from '../../transfer/bad-input.ts'
+import type { ClusterLink } from '../../transfer/cluster-link.ts'
+import type { ImportInput } from '../../transfer/files/input.ts'
+import { importKeyFile } from '../../transfer/keys/import-keys.ts'
+import { Loader } from '../../transfer/loader.ts'
+import { SKIP_REMEDY } from '../../transfer/redis/change-translator.ts'
+import { AppendOnlyImport } from '../../transfer/redis/import-aof.ts'
+import { type TransferReporter, TransferStats } from '../../transfer/task.ts'
 import type { RedisData } from './redis-files.ts'
 
 const PROGRESS_MS = 5_000

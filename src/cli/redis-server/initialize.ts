@@ -24,10 +24,10 @@ import {
   endInitialization,
   isUninitialized,
 } from '../../server/postgres-volume.ts'
-import { ClusterLink } from '../transfer/cluster-link.ts'
-import { ScratchNode } from '../transfer/dry-run/scratch-node.ts'
-import { ImportInput } from '../transfer/files/input.ts'
-import { KeyCommands } from '../transfer/keys/key-commands.ts'
+import { ClusterLink } from '../../transfer/cluster-link.ts'
+import { ScratchNode } from '../../transfer/dry-run/scratch-node.ts'
+import { ImportInput } from '../../transfer/files/input.ts'
+import { KeyCommands } from '../../transfer/keys/key-commands.ts'
 import { checkKeysFit } from './check-limit.ts'
 import { dropRoot } from './drop-root.ts'
 import { importRedisFiles, type OpenRedisData } from './import-files.ts'

@@ -5,9 +5,9 @@
 import { OutputLimits, parseBytes } from '../../frontends/connection/output-limits.ts'
 import { isLoopbackHost } from '../../lib/host-port.ts'
 import { limits } from '../../protocol/limits.ts'
+import { usageError } from '../../remote/cli-error.ts'
 import type { NodeSettingName } from '../../server/config-settings.ts'
 import type { GivenSetting, RedisCommandSettings } from '../../server/config-sources.ts'
-import { usageError } from '../exit.ts'
 import { COMMAND, onlyValue, type RedisDirective } from './directives.ts'
 import type { RedisFileNames } from './redis-files.ts'
 

@@ -1,8 +1,8 @@
 /** Implementation of `kvorum -- CMD …`: sends one command and prints its reply. The exit status classifies errors. */
 
+import { candidateOf, type TargetOptions, withConnection } from '../../remote/target.ts'
 import { note } from '../exit.ts'
 import { isJsonOutput } from '../output/json.ts'
-import { candidateOf, type TargetOptions, withConnection } from '../target.ts'
 import { awaitReplies, isBlocking, isStreaming } from './blocking.ts'
 import { routeTo } from './raw-connection.ts'
 import { showReply } from './show-reply.ts'

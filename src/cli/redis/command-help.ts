@@ -2,8 +2,9 @@
 import { refusedCommands } from '../../frontends/registry/redis-commands.ts'
 import { displaySyntax } from '../../protocol/command-syntax.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
+import { usageError } from '../../remote/cli-error.ts'
 import { publicSpecs } from '../compatibility.ts'
-import { printResult, usageError } from '../exit.ts'
+import { printResult } from '../exit.ts'
 
 const specs = publicSpecs().toSorted((a, b) => (a.name < b.name ? -1 : 1))
 const names = specs.map(({ name }) => name.replace('|', ' '))

@@ -7,7 +7,7 @@ import { type Argument, ConnectionError, encodeWords } from '../../client/connec
 import { type Reply, ReplyError, ReplyParser } from '../../client/reply.ts'
 import { beginConnection, describeSocketError, type TlsOptions } from '../../client/socket.ts'
 import { formatServerUrl, type ServerUrl } from '../../client/url.ts'
-import { clientPassword, type ServerCandidate, type TargetOptions, tlsOptions } from '../target.ts'
+import { clientPassword, type ServerCandidate, type TargetOptions, tlsOptions } from '../../remote/target.ts'
 
 /** The server and the handshake commands to send first. Each handshake command has one reply. */
 export interface ConnectionRoute {

@@ -2,8 +2,8 @@
 import { isUtf8 } from 'node:buffer'
 import type { Argument } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
+import { bareReply, formatReply } from '../../remote/format-reply.ts'
 import { print, printBytes, printResult } from '../exit.ts'
-import { bareReply, formatReply } from '../format-reply.ts'
 import { isJsonOutput } from '../output/json.ts'
 
 /** Commands that reply with multi-line text, which redis-cli also prints unquoted. */

@@ -2,8 +2,8 @@
 
 import { existsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { usageError } from '../exit.ts'
-import { visibleText } from '../sql/text-width.ts'
+import { usageError } from '../../remote/cli-error.ts'
+import { visibleText } from '../../remote/text-width.ts'
 
 /** When run as root, returns the non-root owner of `path` or of its nearest existing ancestor. Otherwise null. */
 export function otherOwner(path: string): { readonly there: string; readonly uid: number } | null {

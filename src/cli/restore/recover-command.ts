@@ -3,8 +3,8 @@
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { SHARDS_MAX } from '../../protocol/shards.ts'
+import { usageError } from '../../remote/cli-error.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
-import { usageError } from '../exit.ts'
 import { wholeNumber, withExamples, withJson } from '../subcommand.ts'
 import { skipOption } from './skip-flag.ts'
 

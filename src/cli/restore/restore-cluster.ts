@@ -6,6 +6,7 @@
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { isIgnoredName } from '../../node/restore/target-directory.ts'
+import { usageError } from '../../remote/cli-error.ts'
 import {
   adaptLayout,
   DEFAULT_NODES,
@@ -17,12 +18,12 @@ import {
   loadLayout,
   newLayout,
   saveLayout,
-} from '../cluster/layout.ts'
+} from '../../remote/cluster-layout.ts'
+import { visibleText } from '../../remote/text-width.ts'
 import { withLock } from '../cluster/lock.ts'
 import { portHolder } from '../cluster/ports.ts'
-import { narrate, usageError } from '../exit.ts'
+import { narrate } from '../exit.ts'
 import { shellQuote } from '../shell-quote.ts'
-import { visibleText } from '../sql/text-width.ts'
 import type { RestoreRequest } from './choose-backup.ts'
 import { requireOwner } from './directory-owner.ts'
 import { printRestored, restoreDirectories } from './restore-node.ts'

@@ -4,11 +4,11 @@ import type { Command } from 'commander'
 import type { MemberRestore } from '../../node/restore/member-restore.ts'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import { SHARDS_MAX } from '../../protocol/shards.ts'
+import { usageError } from '../../remote/cli-error.ts'
+import { NODES_MAX } from '../../remote/cluster-layout.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { members as memberList, nodeName } from '../../server/config-values.ts'
-import { NODES_MAX } from '../cluster/layout.ts'
-import { usageError } from '../exit.ts'
-import type { MissingFilter } from '../restore-missing/copy-missing.ts'
+import type { MissingFilter } from '../../transfer/restore-missing/copy-missing.ts'
 import { PORT_MAX, targetOf, wholeNumber, withExamples, withJson } from '../subcommand.ts'
 import { parseTimestampFlag, TIMESTAMP_FORMATS } from '../timestamp.ts'
 import { skipOption } from './skip-flag.ts'
@@ -110,7 +110,7 @@ async function restoreBackup(backup: string, options: Options, command: Command)
   }
   // Imported lazily, so that other subcommands do not load the server code.
   if (missing !== null) {
-    const { restoreMissing } = await import('../restore-missing/restore-missing.ts')
+    const { restoreMissing } = await import('./restore-missing.ts')
     return restoreMissing(request, targetOf(command), missing)
   }
   if (cluster) {

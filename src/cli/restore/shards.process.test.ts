@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { loadLayout } from '../../remote/cluster-layout.ts'
 import { extendedTest as test } from '../../testing/extended.ts'
 import { withCluster } from '../../testing/processes/cluster.ts'
 import { runKvorum, urlOf } from '../../testing/processes/kvorum.ts'
-import { loadLayout } from '../cluster/layout.ts'
 
 async function output(...words: string[]): Promise<string> {
   const { status, stdout, stderr } = await runKvorum(words)

@@ -3,9 +3,10 @@
 import { errorCode } from '../../lib/coded-error.ts'
 import { ReplayCrash } from '../../node/restore/replay.ts'
 import type { SkippedCommand } from '../../node/restore/skipped-commands.ts'
+import { CliError, exitCodes, usageError } from '../../remote/cli-error.ts'
+import { visibleText } from '../../remote/text-width.ts'
 import { type ApplyFailure, entryText, type LogPosition, positionText } from '../../replica/apply-trace.ts'
-import { CliError, exitCodes, note, usageError } from '../exit.ts'
-import { visibleText } from '../sql/text-width.ts'
+import { note } from '../exit.ts'
 import { exactTime } from '../timestamp.ts'
 
 export function skippedText(heading: string, skipped: readonly SkippedCommand[]): string {

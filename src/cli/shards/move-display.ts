@@ -1,10 +1,10 @@
 /** Move display: follows the moves of a cluster, with a line for each and a progress bar on a terminal. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlacementReport } from '../../protocol/placement-status.ts'
-import { statusOf } from '../cluster/probe.ts'
+import { statusOf } from '../../remote/probe.ts'
+import type { TargetOptions } from '../../remote/target.ts'
 import { note } from '../exit.ts'
 import { ProgressBar } from '../progress.ts'
-import type { TargetOptions } from '../target.ts'
 import { moveText } from './placement-text.ts'
 
 export const PLACEMENT_POLL_MS = 500

@@ -1,7 +1,8 @@
 /** Text for the placement (M24): the tables of `kvorum shards`, and what the balancer is doing. */
+
+import { bytesText } from '../../lib/bytes-text.ts'
 import type { PlacementReport, ShardPlacementStatus } from '../../protocol/placement-status.ts'
 import { formatBytes } from '../../server/config-values.ts'
-import { bytesText } from '../progress.ts'
 import { formatTable } from '../table.ts'
 
 export function describePlacement(placement: PlacementReport): string {

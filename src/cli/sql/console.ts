@@ -2,13 +2,14 @@
 
 import { createReadStream, fstatSync, statSync } from 'node:fs'
 import { readFailure } from '../../lib/text-file.ts'
-import { CliError, exitCodes, note, usageError } from '../exit.ts'
+import { CliError, exitCodes, usageError } from '../../remote/cli-error.ts'
+import { exitStatusOf, outcomeOf } from '../../remote/sql/response.ts'
+import { type SqlChunk, StatementReader } from '../../remote/sql/statements.ts'
+import { note } from '../exit.ts'
 import { type MetaHost, type MetaOutcome, runMeta } from './meta-commands.ts'
 import type { ResultPrinter } from './output.ts'
 import type { RequestProgress } from './progress.ts'
-import { exitStatusOf, outcomeOf } from './response.ts'
 import type { SqlSession } from './session.ts'
-import { type SqlChunk, StatementReader } from './statements.ts'
 import { TextLines } from './text-lines.ts'
 
 /** A pipe that is silent for this long in a transaction may be waiting for the results so far. */

@@ -5,8 +5,8 @@ import { test } from 'node:test'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
+import { runCli } from '../../testing/processes/run-cli.ts'
 import { testDirectory } from '../../testing/test-directory.ts'
-import { runCli } from '../testing/run-cli.ts'
 
 const home = testDirectory()
 

@@ -7,10 +7,11 @@ import {
   type TopicMessage,
   type TopicTransport,
 } from '../../client/topics/consumer.ts'
-import { CliError, note, print, usageError } from '../exit.ts'
-import { exitStatusOf } from './response.ts'
+import { CliError, usageError } from '../../remote/cli-error.ts'
+import { exitStatusOf } from '../../remote/sql/response.ts'
+import { visibleLines, visibleText } from '../../remote/text-width.ts'
+import { note, print } from '../exit.ts'
 import type { SqlSession } from './session.ts'
-import { visibleLines, visibleText } from './text-width.ts'
 
 export interface ConsumeFlags {
   readonly topic: string

@@ -1,9 +1,9 @@
 /** Tests of the table renderer: widths, wide characters, and escaping of control characters. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { textWidth, truncateText, visibleLines, visibleText } from '../../remote/text-width.ts'
 import { formatGrid } from './grid.ts'
 import { formatPlan } from './plan-lines.ts'
-import { textWidth, truncateText, visibleLines, visibleText } from './text-width.ts'
 
 const ID = { name: 'id', isNumeric: true }
 const NAME = { name: 'name', isNumeric: false }

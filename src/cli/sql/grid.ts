@@ -2,7 +2,7 @@
  * The table renderer: fits rows to the terminal by truncating wide columns. If that is not enough, it uses the expanded
  * display, with one line per column.
  */
-import { textWidth, truncateText, visibleText } from './text-width.ts'
+import { textWidth, truncateText, visibleText } from '../../remote/text-width.ts'
 
 export interface GridColumn {
   readonly name: string

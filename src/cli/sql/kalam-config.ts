@@ -7,8 +7,9 @@ import { existsSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { decodeText, readFailure } from '../../lib/text-file.ts'
+import { usageError } from '../../remote/cli-error.ts'
 import { parseToml } from '../../server/toml.ts'
-import { note, usageError } from '../exit.ts'
+import { note } from '../exit.ts'
 import { FORMATS, type OutputFormat } from './formats.ts'
 
 export interface KalamConfig {

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { type CliResult, runCli, startCli } from '../../testing/processes/run-cli.ts'
 import { testDirectory } from '../../testing/test-directory.ts'
-import { type CliResult, runCli, startCli } from '../testing/run-cli.ts'
 
 describe('kalam-cli and live queries', () => {
   const home = testDirectory()

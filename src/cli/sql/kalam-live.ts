@@ -1,5 +1,6 @@
 /** The `kalam-cli --subscribe` command: prints a live query in the format of KalamDB's CLI, which scripts parse. */
 import { writeJson } from '../../lib/exact-json.ts'
+import { visibleText } from '../../remote/text-width.ts'
 import { print } from '../exit.ts'
 import {
   type LiveJsonRow,
@@ -9,7 +10,6 @@ import {
   showJson,
 } from './live-query.ts'
 import type { SqlSession } from './session.ts'
-import { visibleText } from './text-width.ts'
 
 const NAME = '[live]'
 /** Node.js fires a timer with a longer delay immediately. */

@@ -9,8 +9,8 @@ import { freePorts } from '../../testing/free-ports.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { column, FakeSql, found } from '../../testing/frontends/fake-sql.ts'
 import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { type CliResult, runCli } from '../../testing/processes/run-cli.ts'
 import { testDirectory } from '../../testing/test-directory.ts'
-import { type CliResult, runCli } from '../testing/run-cli.ts'
 
 describe('kalam-cli', () => {
   const sql = new FakeSql()

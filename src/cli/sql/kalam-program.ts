@@ -1,9 +1,10 @@
 /** The `kalam-cli` binary: a SQL client with the flags of KalamDB's CLI. Unsupported flags are rejected. */
 
 import { Command, Option } from 'commander'
-import { note, usageError } from '../exit.ts'
+import { usageError } from '../../remote/cli-error.ts'
+import { clientPassword } from '../../remote/target.ts'
+import { note } from '../exit.ts'
 import { wholeNumber, withExamples, withoutListedArguments } from '../subcommand.ts'
-import { clientPassword } from '../target.ts'
 import type { ConsumeFlags } from './consume.ts'
 import { type KalamConfig, readKalamConfig } from './kalam-config.ts'
 import { unsupportedKalamFeatures } from './kalam-unsupported.ts'

@@ -4,11 +4,11 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Json, readJson } from '../../lib/exact-json.ts'
-import { CliError, exitCodes } from '../exit.ts'
-import { cellText } from './cells.ts'
-import { exitStatusOf, type SqlApiColumn } from './response.ts'
+import { CliError, exitCodes } from '../../remote/cli-error.ts'
+import { cellText } from '../../remote/sql/cells.ts'
+import { exitStatusOf, type SqlApiColumn } from '../../remote/sql/response.ts'
+import { visibleLines, visibleText } from '../../remote/text-width.ts'
 import type { SqlSession } from './session.ts'
-import { visibleLines, visibleText } from './text-width.ts'
 
 export type LiveJsonRow = Readonly<Record<string, Json>>
 

@@ -3,18 +3,19 @@
  * name argument is only ever treated as a name, never as other SQL.
  */
 
+import { type CliError, exitCodes, usageError } from '../../remote/cli-error.ts'
+import { databaseNameIn } from '../../remote/sql/database-name.ts'
+import { visibleLines } from '../../remote/text-width.ts'
 import { DIALECTS } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { QUOTED_NAME, SqlTokens, WORD } from '../../sql/parser/lexer.ts'
-import { type CliError, exitCodes, print, usageError } from '../exit.ts'
+import { print } from '../exit.ts'
 import { consumeFlagsOf, consumeTopic } from './consume.ts'
-import { databaseNameIn } from './database-name.ts'
 import { FORMATS } from './formats.ts'
 import { unsupportedKalamFeatures } from './kalam-unsupported.ts'
 import { LiveQueryFollower, resolveLiveQuery, showJson, showRows } from './live-query.ts'
 import type { ResultPrinter } from './output.ts'
 import type { SqlSession } from './session.ts'
-import { visibleLines } from './text-width.ts'
 
 /** An exit status, or a request to leave the shell. */
 export type MetaOutcome = number | 'quit'

@@ -1,14 +1,19 @@
 /** The result printer: a table for people, CSV or raw JSON for scripts. Errors go to stderr. */
 
+import { cellText, isNumeric } from '../../remote/sql/cells.ts'
+import {
+  outcomeOf,
+  type SqlApiColumn,
+  type SqlApiError,
+  type SqlApiResult,
+} from '../../remote/sql/response.ts'
+import type { SqlChunk } from '../../remote/sql/statements.ts'
+import { textWidth, visibleLines, visibleText } from '../../remote/text-width.ts'
 import { note, OUTCOME_TEXTS, print } from '../exit.ts'
-import { cellText, isNumeric } from './cells.ts'
 import type { OutputFormat } from './formats.ts'
 import { formatGrid } from './grid.ts'
 import { formatPlan } from './plan-lines.ts'
-import { outcomeOf, type SqlApiColumn, type SqlApiError, type SqlApiResult } from './response.ts'
 import type { SessionResponse } from './session.ts'
-import type { SqlChunk } from './statements.ts'
-import { textWidth, visibleLines, visibleText } from './text-width.ts'
 
 export class ResultPrinter {
   format: OutputFormat

@@ -1,6 +1,7 @@
 /** The layout of EXPLAIN output. Lines are wrapped and never truncated, because the row counts are at their ends. */
+
+import { textWidth, visibleText } from '../../remote/text-width.ts'
 import { formatGrid } from './grid.ts'
-import { textWidth, visibleText } from './text-width.ts'
 
 const INDENT = /^ *(?:-> )?/
 const CONTINUATION = 2

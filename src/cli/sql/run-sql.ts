@@ -4,16 +4,22 @@ import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
 import { ReplyError } from '../../client/reply.ts'
 import { formatHostPort } from '../../lib/host-port.ts'
+import { CliError, exitCodeOf, exitCodes, usageError } from '../../remote/cli-error.ts'
+import {
+  basicAuthorization,
+  type SqlCredentials,
+  type SqlServer,
+  sqlServers,
+} from '../../remote/sql/servers.ts'
+import type { TargetOptions } from '../../remote/target.ts'
 import type { Dialect } from '../../sql/environment.ts'
-import { CliError, exitCodeOf, exitCodes, note, usageError } from '../exit.ts'
-import type { TargetOptions } from '../target.ts'
+import { note } from '../exit.ts'
 import { SqlConsole } from './console.ts'
 import { type ConsumeFlags, consumeTopic } from './consume.ts'
 import type { OutputFormat } from './formats.ts'
 import { followAsKalam, type KalamSubscription } from './kalam-live.ts'
 import { ResultPrinter } from './output.ts'
 import { RequestProgress } from './progress.ts'
-import { basicAuthorization, type SqlCredentials, type SqlServer, sqlServers } from './servers.ts'
 import { SqlSession, type SqlTimeouts } from './session.ts'
 import { runSqlShell } from './shell.ts'
 

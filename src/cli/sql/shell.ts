@@ -4,15 +4,15 @@
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface, type Interface } from 'node:readline'
+import type { SqlApiResponse } from '../../remote/sql/response.ts'
+import { StatementReader } from '../../remote/sql/statements.ts'
+import { visibleText } from '../../remote/text-width.ts'
 import { note, printError } from '../exit.ts'
 import { promptedLines } from '../prompted-lines.ts'
 import { loadHistory, saveHistory } from '../shell-history.ts'
 import type { SqlConsole } from './console.ts'
 import { metaNames } from './meta-commands.ts'
-import type { SqlApiResponse } from './response.ts'
 import type { SqlSession } from './session.ts'
-import { StatementReader } from './statements.ts'
-import { visibleText } from './text-width.ts'
 
 const HISTORY_LINES = 500
 /** Statements that contain passwords or storage credentials. */

@@ -9,8 +9,8 @@ import { freePorts } from '../../testing/free-ports.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { column, FakeSql, found } from '../../testing/frontends/fake-sql.ts'
 import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { type CliOptions, type CliResult, runCli, startCli } from '../../testing/processes/run-cli.ts'
 import { testDirectory } from '../../testing/test-directory.ts'
-import { type CliOptions, type CliResult, runCli, startCli } from '../testing/run-cli.ts'
 
 const ID = column('id', { kind: 'bigint' })
 const NAME = column('name', { kind: 'text' })

@@ -1,9 +1,9 @@
 /** Tests that the command line prints and exports timestamps exactly, also past 2^53 microseconds. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { runCli } from '../../testing/processes/run-cli.ts'
 import { openSharedCluster } from '../../testing/processes/shared-cluster.ts'
 import { testDirectory } from '../../testing/test-directory.ts'
-import { runCli } from '../testing/run-cli.ts'
 
 /** A double rounds some of these, and holds the digits but not the value of others. */
 const TIMES = [

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, test } from 'node:test'
 import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { type CliResult, runCli } from '../../testing/processes/run-cli.ts'
 import { testDirectory } from '../../testing/test-directory.ts'
-import { type CliResult, runCli } from '../testing/run-cli.ts'
 
 const home = testDirectory()
 const OPTIONS = { cwd: home, env: { HOME: home } }

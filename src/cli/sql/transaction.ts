@@ -1,6 +1,6 @@
 /** ShellTransaction: the transaction that the command line has open on one node, which it keeps alive. */
 import { TRANSACTION_RENEW_MS } from '../../protocol/transaction-lease.ts'
-import type { SqlServer } from './servers.ts'
+import type { SqlServer } from '../../remote/sql/servers.ts'
 
 export class ShellTransaction {
   readonly id: string

@@ -3,7 +3,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import { DIALECTS } from '../../sql/environment.ts'
-import { targetOf, wholeNumber, withExamples } from '../subcommand.ts'
 import {
   CONFLICT_RULES,
   DATE_ORDERS,
@@ -11,7 +10,8 @@ import {
   FORMATS,
   type ImportOptions,
   KEY_TYPES,
-} from './options.ts'
+} from '../../transfer/options.ts'
+import { targetOf, wholeNumber, withExamples } from '../subcommand.ts'
 
 export function addTransferCommands(program: Command): void {
   addImportCommand(program)

@@ -1,16 +1,19 @@
 /** The console UI of import and export: progress, errors as they occur, Ctrl-C handling and the summary. */
-import { CliError, note, print, printError } from '../exit.ts'
-import { bytesText, ProgressBar } from '../progress.ts'
-import { visibleLines, visibleText } from '../sql/text-width.ts'
-import type { TargetOptions } from '../target.ts'
-import type { BadInput } from './bad-input.ts'
-import { runExport } from './export.ts'
-import { runImport } from './import.ts'
-import { checkFlags, type ExportOptions, type ImportOptions, transferKindOf } from './options.ts'
-import { continueMigration } from './postgres/postgres-commands.ts'
-import { isPostgresUrl } from './postgres/source-url.ts'
-import { exportText, importText } from './summary.ts'
-import type { TransferContext, TransferReporter } from './task.ts'
+
+import { bytesText } from '../../lib/bytes-text.ts'
+import { CliError } from '../../remote/cli-error.ts'
+import type { TargetOptions } from '../../remote/target.ts'
+import { visibleLines, visibleText } from '../../remote/text-width.ts'
+import type { BadInput } from '../../transfer/bad-input.ts'
+import { runExport } from '../../transfer/export.ts'
+import { runImport } from '../../transfer/import.ts'
+import { checkFlags, type ExportOptions, type ImportOptions, transferKindOf } from '../../transfer/options.ts'
+import { isPostgresUrl } from '../../transfer/postgres/source-url.ts'
+import { exportText, importText } from '../../transfer/summary.ts'
+import type { TransferContext, TransferReporter } from '../../transfer/task.ts'
+import { note, print, printError } from '../exit.ts'
+import { ProgressBar } from '../progress.ts'
+import { continueMigration } from './postgres-commands.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 /** If stopping takes this long after Ctrl-C, a note explains why. */

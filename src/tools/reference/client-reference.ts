@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { projectRoot } from '../../cli/project-root.ts'
+import { projectRoot } from '../../testing/project-root.ts'
 
 const EXPORTS = /^export (?:type )?\{ (.+?),? \} from '\.\/(.+)\.[jt]s';$/gm
 const COMMENT = String.raw`\/\*\*((?:(?!\*\/)[\s\S])*)\*\/`

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { print } from '../../cli/exit.ts'
-import { projectRoot } from '../../cli/project-root.ts'
+import { projectRoot } from '../../testing/project-root.ts'
 import { GENERATED_DOCUMENTS, regenerate } from './reference.ts'
 
 for (const path of GENERATED_DOCUMENTS) {

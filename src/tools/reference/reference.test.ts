@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { projectRoot } from '../../cli/project-root.ts'
 import { limits } from '../../protocol/limits.ts'
+import { projectRoot } from '../../testing/project-root.ts'
 import { commentsByProperty, GENERATED_DOCUMENTS, regenerate } from './reference.ts'
 
 for (const path of GENERATED_DOCUMENTS) {
