@@ -24,8 +24,6 @@ const OTHER_FLAGS = [
   'jobs',
   'no-owner',
   'statistics',
-  'scale',
-  'protocol',
   'max-semi-space-size',
   'ignore-scripts',
   'engine-strict',
@@ -39,8 +37,6 @@ const OTHER_FLAGS = [
   'from-key',
   'docker',
   'wait',
-  'cached',
-  'once',
 ]
 
 /** The command and all of its descendants. */
