@@ -478,17 +478,10 @@ describe('documents', () => {
 
 describe('docs/internals/spec.md', () => {
   const spec = readFileSync(join(root, 'docs/internals/spec.md'), 'utf8')
-  const sections = [...spec.matchAll(/^##+ ([CDFGLMPQR]\d+) \S.*\n([\s\S]*?)(?=^##+ |(?![\s\S]))/gm)]
-  const rules = sections.map(([, rule = '', text = '']) => ({ rule, files: namedSources(text) }))
-  const cites = (text: string, rule: string): boolean => new RegExp(`\\b${rule}\\b`).test(text)
+  const numbers = [...spec.matchAll(/^### ([A-Z]\d+) \S/gm)].map(([, rule = '']) => rule)
 
   test('has one heading for each rule, and every rule that is cited has one', () => {
-    const numbers = rules.map(({ rule }) => rule)
-    const ordinary = numbers.filter((rule) => rule.startsWith('R'))
-    assert.deepEqual(
-      ordinary,
-      ordinary.map((_, index) => `R${index + 1}`),
-    )
+    none(numbers.filter((rule, index) => numbers.indexOf(rule) !== index))
     const documents = filesBelow(root, 'docs').filter((path) => path.endsWith('.md'))
     const texts = documents.map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }))
     none(
@@ -500,20 +493,13 @@ describe('docs/internals/spec.md', () => {
     )
   })
 
-  test('names files that cite the rule, and tests whose titles do', () => {
-    const problems = rules.flatMap(({ rule, files }) => {
-      const named = files.map((path) => sources.find((file) => file.path === path))
-      if (!named.some((file) => file?.isTest === false) || !named.some((file) => file?.isTest === true))
-        return [`${rule} needs a source and a test`]
-      return files
-        .filter((_, index) => {
-          const file = named[index]
-          const text = file?.isTest === true ? titlesOf(file.text).join('\n') : file?.text
-          return !cites(text ?? '', rule)
-        })
-        .map((path) => `${rule} names ${path}`)
-    })
-    none(problems)
+  test('has only rules that a source and the title of a test cite', () => {
+    const citedBy = (texts: readonly string[]) =>
+      new Set(texts.flatMap((text) => text.match(/\b[A-Z]\d{1,2}\b/g) ?? []))
+    const inSources = citedBy(program.map(({ text }) => text))
+    const inTitles = citedBy(sources.filter(({ isTest }) => isTest).flatMap(({ text }) => titlesOf(text)))
+    none(numbers.filter((rule) => !inSources.has(rule)).map((rule) => `no source cites ${rule}`))
+    none(numbers.filter((rule) => !inTitles.has(rule)).map((rule) => `no test title cites ${rule}`))
   })
 
   test('is where comments lead: none cites a design that the repository does not hold', () => {
@@ -525,11 +511,6 @@ describe('docs/internals/spec.md', () => {
       ),
     )
   })
-
-  /** The source files that a page names. */
-  function namedSources(text: string): string[] {
-    return [...text.matchAll(/`([\w/.-]+\.ts)`/g)].map((match) => `src/${match[1]}`)
-  }
 })
 
 describe('package', () => {

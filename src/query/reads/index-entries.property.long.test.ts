@@ -132,7 +132,7 @@ class RandomTable {
   }
 }
 
-test('reads and writes through random indexes agree with a table scan, also over uncommitted rows', async () => {
+test('O6: reads and writes through random indexes agree with a table scan, also over uncommitted rows', async () => {
   for (let seed = 0; seed < sized(4, 12); seed++) {
     const table = new RandomTable(new SeededRandom(seed))
     const session = new CountingSession()

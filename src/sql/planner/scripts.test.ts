@@ -39,7 +39,7 @@ async function runScript(blocks: readonly string[]): Promise<string[]> {
 }
 
 for (const name of readdirSync(SCRIPTS).filter((name) => name !== SCHEMA)) {
-  test(`P9: the queries in ${name} have the expected plans`, async () => {
+  test(`P9, O3: the queries in ${name} have the expected plans`, async () => {
     const expected = blocksOf(name)
     const found = await runScript(expected)
     if (process.env.UPDATE_PLANS === '1')
