@@ -2,7 +2,6 @@
 
 import type { Actor } from '../api/actor.ts'
 import { isAtLeast } from '../engine/accounts/account.ts'
-import { TABLE_HISTORY_LEVEL } from '../protocol/cluster-versions.ts'
 import { findRelation } from '../sql/binder/find-table.ts'
 import type { RelationUse, StatementUses } from '../sql/binder/uses.ts'
 import { foldViews, showsAdministratorsMore } from '../sql/binder/view-inputs.ts'
@@ -56,7 +55,6 @@ import {
   type RelationAccess,
   roleMayEnter,
 } from './privileges/object-access.ts'
-import { quotaFailure, SOME_GROWTH } from './privileges/schema-quota.ts'
 import { deniedIfPrivileged } from './privileges/superuser-features.ts'
 import { authorizeTemporary } from './privileges/temporary-access.ts'
 import { cached } from './runtime/cached.ts'
@@ -126,12 +124,6 @@ export function authorizeStatement(
   if (isAtLeast(role, 'dba') || (statement.kind === 'insert' && statement.isRefresh)) return
   const isRepeatable = declared.length === 0 && !isEarly && REPEATED_KINDS.has(statement.kind)
   if (isRepeatable && wasAllowed(actor, statement, resolution)) return
-  // Once the history of a table is bounded, changeQuotaFailure() knows all that a change adds.
-  const isGrowth =
-    (statement.kind === 'create table' || statement.kind === 'alter table') &&
-    resolution.environment.clusterVersion < TABLE_HISTORY_LEVEL
-  const overQuota = isGrowth ? quotaFailure(actor, resolution.definitions, SOME_GROWTH, statement.at) : null
-  if (overQuota !== null) throw overQuota
   if (statement.kind === 'create table' && !isService(role)) authorizeNewTable(actor, statement, resolution)
   if (!isService(role) && drawsValues(statement) && !usesGrantsIn(actor, resolution.environment))
     throw new SqlFailure('NOT_PERMITTED', ['use sequences directly'], statement.at)

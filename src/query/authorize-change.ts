@@ -1,6 +1,5 @@
 /** The one check that every schema change passes (F24, F25): by the account role, or else by ownership and grants. */
 
-import { ROLES_LEVEL } from '../protocol/cluster-versions.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { maskOf } from '../sql/privileges/securable.ts'
 import { type Definitions, isOwned } from '../sql/schema/definition.ts'
@@ -68,8 +67,7 @@ export function authorizedChange<Change extends Partial<ProposedChange>>(
     // F11: a temporary object belongs to its creator.
     const owner =
       !isAdministrator(actor.role) && isTemporaryChange(change, definitions) ? SERVICE_AUTHOR : ROOT_AUTHOR
-    if (owner === ROOT_AUTHOR && (!definitions.hasPrivileges || environment.clusterVersion < ROLES_LEVEL))
-      return change
+    if (owner === ROOT_AUTHOR && !definitions.hasPrivileges) return change
     const role = actor.holders?.[0]?.privileges.oid ?? accountRoleOid(actor, definitions)
     return withFirstAccess(change, definitions, { owner, role })
   }

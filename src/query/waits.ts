@@ -92,13 +92,8 @@ export function releaseLocks(holder: Holder, command: number): Pauses {
 }
 
 /** See Holder.write(). It throws only if the write had no effect, because it did not get or keep its locks. */
-export function heldWrite(
-  holder: Holder,
-  caller: LockCaller,
-  command: Command,
-  conflicts?: readonly LockRequest[],
-): Pauses<ExecuteResult> {
-  return obtain<ExecuteResult>((done) => holder.write(caller, command, done, conflicts))
+export function heldWrite(holder: Holder, caller: LockCaller, command: Command): Pauses<ExecuteResult> {
+  return obtain<ExecuteResult>((done) => holder.write(caller, command, done))
 }
 
 /** Like heldWrite(), but see Holder.writeKeepingLocks(). */

@@ -1,6 +1,6 @@
 /** The SQL environment: what the meaning of a statement depends on, apart from the schema and its parameters. */
 
-import { BULK_LOAD_LEVEL, POSTGRES_LEVEL } from '../protocol/cluster-versions.ts'
+import { RELEASE_19_LEVEL } from '../protocol/cluster-versions.ts'
 import type { PostgresVersion } from '../protocol/postgres-versions.ts'
 import type { Collation } from './types/sql-type.ts'
 
@@ -75,7 +75,7 @@ export interface TemporaryScope {
 
 export const CLASSIC: SqlEnvironment = {
   dialect: 'classic',
-  clusterVersion: POSTGRES_LEVEL,
+  clusterVersion: RELEASE_19_LEVEL - 1,
   database: DEFAULT_DATABASE,
   searchPath: [],
   timeZone: 'UTC',
@@ -127,6 +127,6 @@ export function requestEnvironment(
 }
 
 /** `classic` promises an error for a write that exceeds the limits of one command (Q8). */
-export function hasLargeTransactions({ dialect, clusterVersion }: SqlEnvironment): boolean {
-  return dialect === 'postgres' && clusterVersion >= BULK_LOAD_LEVEL
+export function hasLargeTransactions({ dialect }: SqlEnvironment): boolean {
+  return dialect === 'postgres'
 }

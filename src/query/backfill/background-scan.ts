@@ -16,7 +16,6 @@ import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { BULK_BUILD_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { isErrorReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -150,9 +149,9 @@ export class JobScan implements BackgroundScan {
   /** The job's record carries the progress to the node of the statement. */
   #report(progress: BackfillProgress): void {
     const { group, clock } = this.#deps.host
-    const { tables, engineLevel, sharding } = group.state
+    const { tables, sharding } = group.state
     const job = tables.maintenance.schemaJobOf(this.#table.id)
-    if (job === null || sharding.isShard || engineLevel < BULK_BUILD_LEVEL || this.#session.closed) return
+    if (job === null || sharding.isShard || this.#session.closed) return
     if (this.#work.kind !== 'fill' || clock.monotonicMs() < this.#reportedMs + REPORT_MS) return
     this.#reportedMs = clock.monotonicMs()
     const step = encodeStep({ kind: 'progress', job: job.number, ...progress })

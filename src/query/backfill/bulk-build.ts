@@ -7,7 +7,6 @@
 import { ALL_STORED, EntryBatch, UNCHANGED_STORED } from '../../engine/write-plans/store-entries.ts'
 import type { IndexShape } from '../../engine/write-plans/table-shape.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { BULK_BUILD_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { OperatorRun } from '../../sql/executor/operators/operator-run.ts'
 import { ExternalSort } from '../../sql/executor/spill/external-sort.ts'
@@ -37,11 +36,7 @@ export interface IndexWork extends BackfillWork {
 
 /** A purge or an expiry removes the rows of an owner without a trace in the change log. */
 export function suitsBulkBuild({ group: { state } }: QueryHost, table: TableDefinition): boolean {
-  return (
-    state.engineLevel >= BULK_BUILD_LEVEL &&
-    !isOwned(table) &&
-    state.tables.rowsOf(table.id) > limits.sqlBackfillRows
-  )
+  return !isOwned(table) && state.tables.rowsOf(table.id) > limits.sqlBackfillRows
 }
 
 /** Returns false if this node lacks the memory or the disk space. The entries that it has stored are valid. */

@@ -2,7 +2,6 @@
 
 import { actorOf } from '../../api/actor.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
-import { SCHEMA_EPOCH_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { isSameEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
@@ -14,7 +13,6 @@ import { parseMessage } from '../parse-message.ts'
 import { isLong } from '../plan-cache.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import type { Description } from '../statements/describe.ts'
-import { isPlainQuery } from '../statements/grouping.ts'
 import { endsTransaction, specOf } from '../statements/table.ts'
 import { columnsOf } from '../system/small-answer.ts'
 import type { ConnectionState } from './connection-state.ts'
@@ -65,15 +63,13 @@ function sourceOf(parsed: ParsedStatement | undefined, text: string): string {
 
 /** P28: a utility statement without parameters is described by its syntax, and its execution finds its objects. */
 function confirmationOf(
-  { host, session }: ConnectionState,
+  { session }: ConnectionState,
   parsed: ParsedStatement | undefined,
   { parameters }: Description,
 ): Prepared['confirmedBy'] {
   if (parsed === undefined || (session.consistency ?? 'linearizable') !== 'linearizable') return 'nothing'
   if (specOf(parsed.statement).columns !== 'bind') return parameters.length > 0 ? 'barrier' : 'nothing'
-  // Before transactions, a query can be part of the command of a write.
-  const level = isPlainQuery(parsed) ? TRANSACTIONS_LEVEL : SCHEMA_EPOCH_LEVEL
-  return host.group.state.engineLevel >= level ? 'execution' : 'barrier'
+  return 'execution'
 }
 
 /** Undefined if the text is empty. Throws SqlFailure. */

@@ -1,6 +1,5 @@
 /** Temporary routines (P26): CREATE and DROP in pg_temp. They are called like any other routine. */
 
-import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { findRoutine, routineIfExists } from '../../sql/ddl/routine-names.ts'
 import { defineRoutine } from '../../sql/ddl/routines.ts'
@@ -51,11 +50,8 @@ function withCreated(
 ): readonly RoutineDefinition[] {
   const { session } = call
   const known = temporaryRoutinesOf(call)
-  // Its signature can name a row type at any cluster version, because no other node sees it.
-  const clusterVersion = Math.max(call.environment.clusterVersion, EXTENDED_TYPES_LEVEL)
-  const resolution = { ...call, environment: { ...call.environment, clusterVersion } }
-  call.executor.authorizeNames(call, resolution)
-  const defined = defineRoutine(resolution, statement, {
+  call.executor.authorizeNames(call, call)
+  const defined = defineRoutine(call, statement, {
     oid: known.reduce((next, { oid }) => Math.max(next, oid + 1), FIRST_OID),
     namespace: 'pg_temp',
     author: SERVICE_AUTHOR,

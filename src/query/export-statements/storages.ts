@@ -19,7 +19,6 @@ import { must } from '../../lib/assert.ts'
 import type { ParquetExport } from '../../parquet/parquet-export.ts'
 import { directoryProblem, isInBucket, relativeTo, templateProblem } from '../../parquet/paths.ts'
 import type { DirectoryProbe } from '../../parquet/storage-root.ts'
-import { MAINTENANCE_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -27,7 +26,7 @@ import type { OptionSyntax } from '../../sql/parser/syntax.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { wait } from '../runtime/driver.ts'
-import { message, refusal } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import { confirmSchema, submit } from '../schema/change-schema.ts'
 import { answerOf, columnsOf } from '../system/small-answer.ts'
 
@@ -56,7 +55,6 @@ export const createStorage: RunnerOf<'create storage'> = function* (call, statem
   const files = filesOf(call.host)
   const described = options.reduce(withOption, first)
   const isS3 = options.findLast((option) => option.name === 'type')?.value.toLowerCase() === 's3'
-  if (isS3 && call.environment.clusterVersion < MAINTENANCE_LEVEL) throw refusal('UPGRADING')
   const path = options.findLast((option) => isPathOption(option.name))
   if (path === undefined) throw invalid(first.name, `${isS3 ? 'BUCKET' : 'PATH'} '…' is required`, at)
   const refuse = (text: string): never => {

@@ -3,12 +3,11 @@
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { jobId } from '../../engine/tables/maintenance/definitions.ts'
 import { CLUSTER_LIMIT_REPLY, USER_LIMIT_REPLY } from '../../engine/tables/maintenance/user-exports.ts'
-import { MAINTENANCE_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { integerOf } from '../../protocol/reply-elements.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { RunnerOf } from '../call.ts'
-import { refusal, started } from '../runtime/outcome.ts'
+import { started } from '../runtime/outcome.ts'
 import { answerOf, columnsOf } from '../system/small-answer.ts'
 import { timestampOf } from '../system/system-row.ts'
 import { execute, readBarrier } from '../waits.ts'
@@ -22,7 +21,6 @@ const EXPORT_COLUMNS = columnsOf({
 })
 
 export const exportUserData: RunnerOf<'export user data'> = function* (call, { at }) {
-  if (call.environment.clusterVersion < MAINTENANCE_LEVEL) throw refusal('UPGRADING')
   const { owner } = call.actor
   const command = { spec: internalCommands.beginUserExport, database: 0, args: [Buffer.from(owner)] }
   const number = integerOf(yield* execute(call.host.hosts.ofOwner(owner).group, command, call.options))

@@ -4,7 +4,6 @@ import type { Actor } from '../../api/actor.ts'
 import type { Principal } from '../../api/execute.ts'
 import type { LiveError, LiveRequest, LiveShape } from '../../api/live.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { OutputColumn } from '../../sql/binder/bound-query.ts'
 import { tableColumns, type VisibleColumn } from '../../sql/binder/table-columns.ts'
@@ -174,8 +173,6 @@ export class LivePlans {
     if (textBytesOf(requested) > limits.liveTextBytes)
       throw new LiveFailure('INVALID_SQL', `a live query must be at most ${limits.liveTextBytes} bytes long`)
     const { engineLevel, tables } = this.#host.group.state
-    if (requested.dialect === 'postgres' && engineLevel < POSTGRES_LEVEL)
-      throw new LiveFailure('SUBSCRIPTION_FAILED', 'UPGRADING')
     const [parsed, ...others] = parse(sql, requested.dialect)
     if (parsed === undefined || others.length > 0) throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
     if (parsed.parameters > parameters.length)

@@ -33,7 +33,7 @@ export function hasHadPolicies({ table }: LiveTemplate, tables: TablesView): boo
 export function canResume(form: LiveTemplate, tables: TablesView, seq: number): boolean {
   const { id, createdMs } = form.table
   const versions = tables.definitions.versionsOf(id).filter((version) => version.id === id)
-  // Below DROP_SEQ_LEVEL, TRUNCATE takes no `_seq`, so a client at the floor may still have the rows from before.
+  // A TRUNCATE of an earlier release took no `_seq`, so a client at the floor may still have the rows from before.
   if (seq === versions[0]?.floorSeq && seq > tables.seqAt(createdMs + 1)) return false
   const earlier = versions.findLast(({ floorSeq }) => floorSeq <= seq)
   return earlier !== undefined && !isStale(form, earlier)

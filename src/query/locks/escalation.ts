@@ -12,7 +12,6 @@ import { keyspaceLock, LOCK_KINDS, type LockRequest, tableLock } from '../../eng
 import { CLAIM_BYTES } from '../../engine/locks/lock-store.ts'
 import type { HolderRecord } from '../../engine/locks/lock-view.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { LARGE_COMMITS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -124,11 +123,9 @@ export class LockEscalation {
     record: HolderRecord | null,
     requests: readonly LockRequest[],
   ): readonly LockRequest[] {
-    const { engineLevel } = this.#holder.group.state
     const { grants = [], bytes = 0 } = record ?? {}
     const shareWith = (more: readonly LockRequest[]): number => shareOf(more, grants.length, bytes)
-    if (shareWith(requests) <= THRESHOLD || engineLevel < LARGE_COMMITS_LEVEL || !hasServiceLimits(actor))
-      return []
+    if (shareWith(requests) <= THRESHOLD || !hasServiceLimits(actor)) return []
     const all = [...grants, ...requests]
     const candidates = [...new Set(requests.map((request) => this.#tableOf(request)))]
       .filter(
@@ -175,6 +172,6 @@ function tableIdOf({ name }: LockRequest): number | null {
 }
 
 /** O16: advisory locks may not wait for room, because some of their functions promise never to wait. */
-export function mayOverdraw({ client }: HolderRecord, { name }: LockRequest, { state }: Group): boolean {
-  return state.engineLevel >= LARGE_COMMITS_LEVEL && !client.isLimited && name[0] !== LOCK_KINDS.advisory
+export function mayOverdraw({ client }: HolderRecord, { name }: LockRequest): boolean {
+  return !client.isLimited && name[0] !== LOCK_KINDS.advisory
 }

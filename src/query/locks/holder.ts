@@ -374,7 +374,7 @@ export class Holder implements RegisteredHolder {
       const { status, index } = record.result
       if (status === 'done') return null
       const request = requests[index] as LockRequest
-      if (status === 'cluster' && scope === 'transaction' && mayOverdraw(record, request, group)) {
+      if (status === 'cluster' && scope === 'transaction' && mayOverdraw(record, request)) {
         const refusal = yield* this.#take(call, [OVERDRAFT_LOCK], 'wait', scope)
         // O15: the requests of a draw may name values that another session has by now.
         if (refusal === null && draws === undefined) continue

@@ -1,7 +1,6 @@
 /** CREATE, ALTER and DROP POLICY (F28). */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { findPolicy, policyNamed, securedTable, withPolicy } from '../../sql/ddl/policies.ts'
 import { withConditions } from '../../sql/ddl/policy-conditions.ts'
@@ -16,12 +15,11 @@ import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import { findRoles } from '../roles/role-lookup.ts'
-import { message, refusal } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import { changeSchema, ddlContext, nextVersions, requireIdle } from '../schema/change-schema.ts'
 import { confirmUnchanged } from '../schema/objects.ts'
 
 export const createPolicy: RunnerOf<'create policy'> = (call, statement) => {
-  if (call.environment.clusterVersion < ROLES_LEVEL) throw refusal('UPGRADING')
   const { name, command, isRestrictive } = statement
   return changePolicies(call, statement, 'created', (table, roles = [PUBLIC_ROLE]) => {
     const policy = { name: name.text, command, isRestrictive, roles }

@@ -19,9 +19,6 @@ import { limitName, type SchemaChange } from '../../sql/schema/schema-change.ts'
 import { NO_USAGE, SCHEMA_LIMITS, type SchemaUsage, usageOfCopies } from '../../sql/schema/schema-usage.ts'
 import { isService } from './holders.ts'
 
-/** The room that a statement needs if its growth is unknown. */
-export const SOME_GROWTH: Partial<SchemaUsage> = { sqlTables: 1, sqlSchemaBytes: 1 }
-
 /** The first REVOKE on an object stores its default grants, which are those of its owner and of PUBLIC. */
 const DEFAULT_GRANTS = 2
 

@@ -2,7 +2,6 @@
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { snapshotLock } from '../../engine/locks/lock-request.ts'
-import { REPLICATION_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -10,7 +9,7 @@ import { databaseOid } from '../../sql/schema/namespace-names.ts'
 import type { StatementCall } from '../call.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
 import { wait } from '../runtime/driver.ts'
-import { Restart, refusal } from '../runtime/outcome.ts'
+import { Restart } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type HolderCaller, holderOf } from '../session/session-holder.ts'
 import type { SessionState } from '../session/session-state.ts'
@@ -75,7 +74,6 @@ export function* exportForQuery(call: StatementCall): Pauses<string> {
 /** Makes every node pin its state until the session releases its transaction's locks. */
 function* exportState({ host, reads }: ReadDeps, caller: HolderCaller): Pauses<string> {
   const { session, options, environment } = caller
-  if (host.group.state.engineLevel < REPLICATION_LEVEL) throw refusal('UPGRADING')
   checkRoom(reads, limits.exportedSnapshots)
   const database = databaseOid(host.hosts.tables.definitions, environment.database).toString(16)
   const secret = host.crypto.accessOf(options.principal).randomBytes(SECRET_BYTES).toString('hex')

@@ -9,7 +9,7 @@ import { decodeMemo, type MemoEntry } from '../results/memo.ts'
 import type { StepOutcome } from '../runtime/outcome.ts'
 import { isDdl } from '../statements/changes.ts'
 
-/** For messages that were not stored, as below cluster version 10. */
+/** For messages that were not stored, as in the records of early releases. */
 const REPLAYED: MemoEntry = {
   kind: 'done',
   message: 'Already executed by an earlier request with this idempotency key',

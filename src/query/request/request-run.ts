@@ -15,7 +15,6 @@ import {
   type StatementResult,
 } from '../../api/sql.ts'
 import { assert } from '../../lib/assert.ts'
-import { INCOMPLETE_STEPS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -263,10 +262,8 @@ export class RequestRun {
       control.output = isStreamed ? this.#reply : null
     }
     const { hasShards } = this.#host.hosts
-    // An earlier release would run the step without the settings that are missing.
-    const mustStay = session.isIncomplete && this.#host.group.state.engineLevel < INCOMPLETE_STEPS_LEVEL
     // A request of one step is forwarded as a whole, so a step that has been forwarded goes no further.
-    const mayLeave = hasShards && step.length < this.#statements.length && !mustStay
+    const mayLeave = hasShards && step.length < this.#statements.length
     return mayLeave ? this.#route() : this.#runHere()
   }
 

@@ -1,6 +1,5 @@
 /**
- * Idempotency marks (R13): make statements on users, storages and jobs run at most once under an idempotency key, and
- * also schema changes below the `keyLevel` of their rows.
+ * Idempotency marks (R13): make statements on users, storages and jobs run at most once under an idempotency key.
  * An attempt stores marks in the dedupe table: first that it has begun, and then that it is done or has failed without
  * effect. A retry that finds an attempt which has only begun cannot know the outcome, and reports that.
  */

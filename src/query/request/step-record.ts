@@ -25,7 +25,6 @@ import {
   type StatementError,
 } from '../../api/sql.ts'
 import { recallCommand, rememberCommand } from '../../engine/kv/once-command.ts'
-import { RESULTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { type ErrorCode, errors } from '../../protocol/errors.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
@@ -131,7 +130,7 @@ export class StepRecord {
     new RecordingSink(this.#request.rows(columns))
 
   withSessionChanges(section: ResultsSection | undefined, statements: number): ResultsSection | undefined {
-    if (this.changes.areUnneeded || this.#host.group.state.engineLevel < RESULTS_LEVEL) return section
+    if (this.changes.areUnneeded) return section
     return {
       queries: section?.queries ?? Array(statements).fill(null),
       memo: memoWithChanges(section?.memo ?? NO_MEMO, this.changes.encode(), statements),
@@ -162,25 +161,21 @@ export class StepRecord {
   }
 
   *#beginDdl(marks: StatementMarks): Pauses<StoredReply> {
-    const needsNoMarks = (): boolean =>
-      this.#step.every(
-        (parsed) =>
-          isSchemaChange(parsed) && this.#host.group.state.engineLevel >= specOf(parsed.statement).keyLevel,
-      )
+    const needsNoMarks = this.#step.every(isSchemaChange)
     const withoutMarks = (stored: StoredReply): StoredReply => {
       this.#marks = null
       this.isStoredBySchemaChange = true
       return stored
     }
-    if (needsNoMarks()) {
+    if (needsNoMarks) {
       const stored = yield* this.#recall(this.idempotency)
       if (stored !== null) return withoutMarks(stored)
-      // An attempt may have begun before the cluster reached that version.
+      // An early release, which marked schema changes too, may have begun an attempt.
       const begun = yield* this.#recall(marks.keyOf('begun'))
       if (!Buffer.isBuffer(begun)) return withoutMarks(begun)
     }
     const marked = yield* marks.begin()
-    return marked === null && needsNoMarks() ? withoutMarks(null) : marked
+    return marked === null && needsNoMarks ? withoutMarks(null) : marked
   }
 
   *follow(reply: Buffer): Pauses<StepOutcome> {
@@ -229,10 +224,6 @@ export class StepRecord {
   /** Returns what another copy of the request has stored first. */
   *#endSuccess(results: ResultList): Pauses<StoredReply> {
     if (this.isChecked) return null
-    if (!this.#canStore) {
-      if (this.#marks !== null) yield* this.#marks.put('done')
-      return null
-    }
     this.#hasRun = true
     const stored = yield* this.#store(storedAnswerOf(results, this.changes.encode()), NOT_KEPT)
     // The step has succeeded even if its answer cannot be stored.
@@ -248,15 +239,11 @@ export class StepRecord {
       return Buffer.isBuffer(stored) ? stored : null
     }
     if (effectOfError(error) !== 'none') return null
-    if (this.#canStore && !isFirst && isPermanent(error))
+    if (!isFirst && isPermanent(error))
       return yield* this.#storeFailure(storedReply([outcome], this.changes.encode()) ?? LOST_FAILURE)
     if (this.#marks !== null) yield* this.#marks.put('failed')
     else if (!this.isChecked && !isRefusal(error)) return yield* this.lookUp()
     return null
-  }
-
-  get #canStore(): boolean {
-    return this.#host.group.state.engineLevel >= RESULTS_LEVEL
   }
 
   *#resolve(stored: StoredReply): Pauses<StepOutcome | null> {

@@ -1,6 +1,5 @@
 /** GRANT and REVOKE on objects, and ALTER DEFAULT PRIVILEGES (F24). */
 
-import { COLUMN_GRANTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { sourceColumns } from '../../sql/binder/view-inputs.ts'
 import { databaseNamed, schemaNamed } from '../../sql/ddl/comments.ts'
@@ -36,7 +35,7 @@ import { routinesIn } from '../../sql/schema/routines.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { isService } from '../privileges/holders.ts'
 import { roleMayRead } from '../privileges/object-access.ts'
-import { message, refusal } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import { warning } from '../runtime/reports.ts'
 import { AccessChange, type OwnedObject } from './access-change.ts'
 import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './own-privileges.ts'
@@ -112,7 +111,6 @@ function namedColumns(
 ): ReadonlyMap<SourceColumn, number> {
   const masks = new Map<SourceColumn, number>()
   if (onColumns.length === 0) return masks
-  if (environment.clusterVersion < COLUMN_GRANTS_LEVEL) throw refusal('UPGRADING')
   if (!isTableOrView(object))
     throw new SqlFailure('INVALID_GRANT', ['column privileges are only valid for relations'])
   const all = sourceColumns(object)

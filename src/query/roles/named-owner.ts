@@ -1,7 +1,6 @@
 /** The owner that CREATE DATABASE, CREATE SCHEMA or one of several actions of ALTER TABLE names (F25). */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { notSupported } from '../../sql/errors/failure.ts'
 import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
@@ -16,7 +15,7 @@ import { warning } from '../runtime/reports.ts'
 import { inSchemaTransaction } from '../schema/own-transaction.ts'
 import { runSteps } from '../schema/table-steps.ts'
 import { checkMember, ownRole } from './own-privileges.ts'
-import { changeOwner, NO_OWNERS_YET, ownerChange } from './owners.ts'
+import { changeOwner, ownerChange } from './owners.ts'
 import { findOwner, RESERVED_ROLES } from './role-lookup.ts'
 
 /** `create` gets what the new definition must have. */
@@ -26,8 +25,6 @@ export function* withNamedOwner(
   create: (own: { readonly access?: Access }) => MayPause<StatementResult>,
 ): Pauses<StatementResult> {
   if (owner === undefined) return yield* resultOf(create({}))
-  if (call.environment.clusterVersion < ROLES_LEVEL)
-    return withIgnoredOwner(yield* resultOf(create({})), NO_OWNERS_YET)
   const own = ownRole(call)
   const role = yield* findOwner(call, owner)
   if (role !== null) checkMember(own, role)

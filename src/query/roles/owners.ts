@@ -1,6 +1,5 @@
 /** OWNER TO, REASSIGN OWNED and DROP OWNED (F25). */
 
-import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { schemaNamed } from '../../sql/ddl/comments.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
@@ -137,8 +136,6 @@ function ownerOid({ oid, accountRole }: FoundRole, target: OwnedObject): number 
       : oid
 }
 
-export const NO_OWNERS_YET = 'the upgrade of the cluster is not finished'
-
 /**
  * The change that gives `target` to a role. A text says why the owner stays, which it does only if the role has at
  * least the privileges of the account, so that no view or function gains any. Throws SqlFailure.
@@ -148,8 +145,7 @@ export function* ownerChange(
   target: OwnedObject,
   to: RoleName,
 ): Pauses<AccessChange | string> {
-  const { actor, environment, definitions } = call
-  if (environment.clusterVersion < ROLES_LEVEL) return NO_OWNERS_YET
+  const { actor, definitions } = call
   const isOwner = allows(actor, isAdministrator, (held) => (privilegesOn(held, target) & OWNERSHIP) !== 0)
   if (!isOwner && !isService(actor.role)) throw denialOn(ownRole(call) as DeniedRole, target)
   const found = yield* findOwner(call, to)

@@ -8,7 +8,6 @@ import { actorOf } from '../../api/actor.ts'
 import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { type Account, accountOf, newAccount, ownerOf } from '../../engine/accounts/account.ts'
-import { REPLICATION_LEVEL, ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -31,7 +30,7 @@ import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { runAttempts } from '../runtime/attempt-loop.ts'
 import { resultOf } from '../runtime/driver.ts'
-import { message, Restart, refusal } from '../runtime/outcome.ts'
+import { message, Restart } from '../runtime/outcome.ts'
 import { readAccount } from '../waits.ts'
 import { AccessChange } from './access-change.ts'
 import { grantRole, revokeRole } from './memberships.ts'
@@ -64,8 +63,7 @@ function checkAlone({ transaction }: StatementCall, what: string): void {
     throw notSupported(`${what} inside a transaction or DO block`, 'send it by itself')
 }
 
-function withAttributes(call: StatementCall, role: RoleDefinition, options: RoleOptions): RoleDefinition {
-  if (options.replicates && call.environment.clusterVersion < REPLICATION_LEVEL) throw refusal('UPGRADING')
+function withAttributes(role: RoleDefinition, options: RoleOptions): RoleDefinition {
   const {
     inherits = role.inherits,
     createsDatabases = role.createsDatabases,
@@ -116,7 +114,7 @@ function roleChange(
   options: RoleOptions,
 ): AccessChange {
   const { memberOf = [], members = [], admins = [] } = options
-  const added = withAttributes(call, role, options)
+  const added = withAttributes(role, options)
   const change = new AccessChange(call).put(added)
   for (const name of memberOf) grantRole(change, roles.get(name), added, ROOT_AUTHOR, false)
   for (const name of [...members, ...admins])
@@ -187,7 +185,7 @@ export const alterRole: RunnerOf<'alter role'> = function* (call, { name: writte
   const result = message(`Role '${name.text}' updated`)
   const needsAccount = canLogIn === true || Boolean(password)
   if (!needsAccount && (role.account === undefined || (canLogIn === undefined && password === undefined))) {
-    return yield* new AccessChange(call).put(withAttributes(call, role, options)).propose(result)
+    return yield* new AccessChange(call).put(withAttributes(role, options)).propose(result)
   }
   checkAlone(call, 'changing the login of a role')
   const problem = nameProblem(name.text)
@@ -206,7 +204,7 @@ export const alterRole: RunnerOf<'alter role'> = function* (call, { name: writte
   // This only finds the errors, while nothing has changed yet.
   edit(stored)
   const change = new AccessChange(withoutRecord(call))
-  change.put({ ...withAttributes(call, role, options), account: ownerOf(loginOf(stored)) })
+  change.put({ ...withAttributes(role, options), account: ownerOf(loginOf(stored)) })
   yield* change.propose(result)
   try {
     yield* changeAccount(call, name, edit)
@@ -260,7 +258,7 @@ function* dropFirstAccount(call: StatementCall, accounts: readonly Account[]): P
 export const dropAccount: RunnerOf<'drop user'> = function* (call, statement) {
   const { environment, definitions } = call
   const { name, isPurged } = statement
-  const isChecked = environment.dialect === 'postgres' && environment.clusterVersion >= ROLES_LEVEL
+  const isChecked = environment.dialect === 'postgres'
   const account = isChecked ? (yield* findAccounts(call, [name])).get(name.text) : undefined
   const role = definitions.role(name.text)
   if (account !== undefined && role?.account === ownerOf(account)) checkUnused(call, role)

@@ -6,12 +6,10 @@
 import { nameProblem } from '../../api/accounts.ts'
 import { actorOf } from '../../api/actor.ts'
 import { type Account, ownerOf, type SqlRole, sqlRoleOf } from '../../engine/accounts/account.ts'
-import { COLUMN_GRANTS_LEVEL, ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
 import { BUILT_IN_ROLES, droppedName } from '../../sql/privileges/role-names.ts'
-import { READ_ALL_ROLE, WRITE_ALL_ROLE } from '../../sql/privileges/securable.ts'
 import { type DefaultPrivileges, PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { type AnyDefinition, rolesNamedIn } from '../../sql/schema/access-changes.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
@@ -21,7 +19,7 @@ import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import { type StatementCall, withoutNote } from '../call.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { quotaFailure } from '../privileges/schema-quota.ts'
-import { message, Restart, refusal } from '../runtime/outcome.ts'
+import { message, Restart } from '../runtime/outcome.ts'
 import { changeSchema } from '../schema/change-schema.ts'
 import { readAccount, readBarrier } from '../waits.ts'
 
@@ -81,7 +79,6 @@ export function vacatedName(definitions: Definitions, name: string): readonly Ob
 
 /** Afterward `call` has the newest schema, and any error of the statement is final. */
 export function* findAccounts(call: StatementCall, names: readonly RoleName[]): Pauses<NamedAccounts> {
-  if (call.environment.clusterVersion < ROLES_LEVEL) throw refusal('UPGRADING')
   const texts = [...new Set(names.map((name) => roleText(call, name)))].filter(
     (text) => nameProblem(text) === null,
   )
@@ -127,8 +124,6 @@ export function* findRoles(
     const name = roleText(call, written)
     const account = accounts.get(name)
     const builtIn = account === undefined ? RESERVED_ROLES.get(name) : undefined
-    const isNew = builtIn === READ_ALL_ROLE || builtIn === WRITE_ALL_ROLE
-    if (isNew && call.environment.clusterVersion < COLUMN_GRANTS_LEVEL) throw refusal('UPGRADING')
     const oid = isRoot(account) ? ROOT_AUTHOR : (builtIn ?? definitions.role(name)?.oid)
     return oid === undefined ? null : { name, oid, accountRole: account ? sqlRoleOf(account) : 'none' }
   }

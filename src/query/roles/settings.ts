@@ -2,7 +2,6 @@
 
 import { actorOf } from '../../api/actor.ts'
 import type { StatementResult } from '../../api/sql.ts'
-import { CLUSTER_SETTINGS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
@@ -18,7 +17,7 @@ import { checkRank } from '../accounts/users.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { routineSettings } from '../routines/routine-ddl.ts'
-import { message, refusal } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import { lengthOfSettings } from '../session/setting-map.ts'
 import { LOG_MIN_DURATION } from '../session/setting-table.ts'
 import { AccessChange } from './access-change.ts'
@@ -67,7 +66,6 @@ function proposeSettings(
 
 function* setClusterDefault(call: StatementCall, setting: SettingClause): Pauses<StatementResult> {
   if (!isAdministrator(call.actor.role)) throw new SqlFailure('ADMIN_ONLY', ['the settings of all roles'])
-  if (call.environment.clusterVersion < CLUSTER_SETTINGS_LEVEL) throw refusal('UPGRADING')
   yield* findRoles(call, [])
   const settings = changedSettings(call, clusterSettingsOf(call.definitions), setting)
   checkLength('all roles', settings)

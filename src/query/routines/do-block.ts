@@ -1,15 +1,16 @@
 /** DO (P26) and CALL, which run a PL/pgSQL block or a procedure in the session's transaction. */
 
+import { must } from '../../lib/assert.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import { message, refusal } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import type { SqlDispatcher } from '../writes/dispatcher.ts'
 import { runInlineBlock } from './plpgsql/language.ts'
 import { runForStatement } from './routine-run.ts'
 
 /** The count of an outermost block is 1 if it has left something to commit, from which a request learns its effect. */
 export const doBlock: RunnerOf<'do'> = function* (call, { body, at }) {
-  const { reads, transaction, control } = call
-  if (transaction === null) throw refusal('UPGRADING')
+  const { reads, control } = call
+  const transaction = must(call.transaction, 'transaction of a DO block')
   const before = transaction.state
   // F2: the block must call the newest routines.
   yield* reads.confirm(reads.optionsOf(call, []))
@@ -28,7 +29,6 @@ export const callProcedure: RunnerOf<'call', { readonly dispatcher: SqlDispatche
   _statement,
   { dispatcher },
 ) {
-  if (call.transaction === null) throw refusal('UPGRADING')
   const rows: StatementCall['rows'] = (columns) =>
     columns.length > 0 ? call.rows(columns) : { add: () => 0 }
   const result = yield* dispatcher.query({ ...call, rows })

@@ -4,7 +4,6 @@
  */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { defineView } from '../../sql/binder/define-view.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { newTable } from '../../sql/ddl/create-table.ts'
@@ -33,7 +32,7 @@ import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
 import { authorOf } from '../authorize-change.ts'
 import type { ExecutableStatement, RunnerOf, SyntaxOf, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { message, refusal } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import { changeSchema, checkStorage, ddlContext, replaced } from '../schema/change-schema.ts'
 import { skipRelation } from '../schema/objects.ts'
 import { inSchemaTransaction } from '../schema/own-transaction.ts'
@@ -44,7 +43,6 @@ import { RoutineInvoker, type RoutineLanguage } from './invoker.ts'
 import { runForStatement } from './routine-run.ts'
 
 export const createMaterializedView: RunnerOf<'create materialized view'> = (given, statement) => {
-  if (given.environment.clusterVersion < EXTENDED_DDL_LEVEL) throw refusal('UPGRADING')
   return inSchemaTransaction(given, (call) => {
     const { view, ifNotExists, hasData } = statement
     const { name: namespace } = creationNamespace(call, view)

@@ -1,12 +1,11 @@
 /** CREATE, ALTER and DROP for functions and procedures (F1). */
 
 import type { Scheduler } from '../../lib/scheduler.ts'
-import { ROUTINES_LEVEL, USER_AGGREGATES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
 import { findRoutine, routineIfExists, routineLabel } from '../../sql/ddl/routine-names.ts'
 import { defineRoutine, inPlaceOfRoutine, withAttributes } from '../../sql/ddl/routines.ts'
-import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Pauses, withoutPauses } from '../../sql/expression/pauses.ts'
 import type { RoutineChange, SettingClause } from '../../sql/parser/routine-syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
@@ -34,9 +33,7 @@ const LONG_BODY = 2_000
 const overtaken = new WeakSet<object>()
 
 export const createRoutine: RunnerOf<'create routine'> = function* (call, statement) {
-  const { host, reads, definitions, environment, session } = call
-  if (environment.clusterVersion < (statement.aggregate ? USER_AGGREGATES_LEVEL : ROUTINES_LEVEL))
-    throw notSupported(`CREATE ${statement.word.toUpperCase()}`, 'finish the upgrade of the cluster')
+  const { host, reads, definitions, session } = call
   let after = defineRoutine(call, statement, {
     oid: definitions.nextOid,
     namespace: creationNamespace(call, statement.name).name,

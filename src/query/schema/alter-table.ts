@@ -2,7 +2,6 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
-import { FILES_LEVEL, ROLES_LEVEL, VECTORS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { renameIndex } from '../../sql/ddl/alter-constraints.ts'
 import { type AlteredTable, alteredTable, withoutIndex } from '../../sql/ddl/alter-table.ts'
 import { missingCompanions } from '../../sql/ddl/companions.ts'
@@ -41,7 +40,7 @@ import {
 import { type RunnerOf, type StatementCall, type SyntaxOf, storedRelationOf } from '../call.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
 import { resultOf } from '../runtime/driver.ts'
-import { message, refusal } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import { notice, warning } from '../runtime/reports.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import {
@@ -88,8 +87,6 @@ export function* alterTable(
     return yield* confirmUnchanged(call, `${found.name} unchanged`)
   if (isPostgres && (found?.kind === 'sequence' || found?.kind === 'view'))
     return yield* resultOf(alterOtherRelation(call, statement, found.kind))
-  if (call.environment.clusterVersion < VECTORS_LEVEL && changes.some(({ kind }) => kind === 'vector index'))
-    throw refusal('UPGRADING')
   const table = storedRelationOf(call, name)
   yield* requireIdle(call, [table])
   const ddl = ddlContext(call, table)
@@ -101,7 +98,6 @@ export function* alterTable(
     const unchanged = message(`${label} unchanged: ${said} (version ${table.version} - no changes needed)`)
     return yield* confirmSchema(call, ({ definitions }) => definitions.tableById(table.id), unchanged)
   }
-  if (after.rowSecurity && call.environment.clusterVersion < ROLES_LEVEL) throw refusal('UPGRADING')
   checkStorage(call.host, after, at)
   const isByUser = !isAtLeast(call.actor.role, 'service') && table.kind !== 'shared'
   if (isByUser) checkUserChange(call, statement, table, after)
@@ -115,7 +111,7 @@ export function* alterTable(
   return yield* replaceTable(call, { ...ddl, hasRows, table, after, isCascade, rerun }, (version) => {
     const text =
       vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`
-    const loss = ddl.hasRows && call.environment.clusterVersion >= FILES_LEVEL ? fileLoss(table, after) : null
+    const loss = ddl.hasRows ? fileLoss(table, after) : null
     return loss === null ? message(text) : message(`${text}; warning: ${loss}`, warning('01000', loss))
   })
 }

@@ -5,7 +5,6 @@ import type { StatementResult } from '../../api/sql.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { assert } from '../../lib/assert.ts'
-import { TABLE_HISTORY_LEVEL, TRAILERS_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply } from '../../protocol/reply.ts'
@@ -46,7 +45,7 @@ import { authorizedChange, authorOf } from '../authorize-change.ts'
 import { type StatementCall, withoutNote } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
-import { message, Restart, refusal } from '../runtime/outcome.ts'
+import { message, Restart } from '../runtime/outcome.ts'
 import { notice } from '../runtime/reports.ts'
 import { sendWrite } from '../session/session-holder.ts'
 import { readBarrier, replyOf } from '../waits.ts'
@@ -88,7 +87,7 @@ export function* proposeChange(
   try {
     change = authorizedChange(call, planned, transaction && host.group.state.tables.definitions)
     change = withPublications(definitions, change)
-    checkVersions(call, change)
+    checkVersions(change)
     assertSameLayouts(definitions, change)
     checkTypeUsers(call, change)
     checkTemporaryRules(definitions, change)
@@ -102,7 +101,6 @@ export function* proposeChange(
   const busy = busyDependency(definitions, change)
   if (busy !== undefined) return yield* waitForTable(call, busy)
   if (transaction !== null) {
-    if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) throw refusal('UPGRADING')
     yield* draftChange({ ...call, transaction }, { namespaces: [], tables: [], ...change })
     return ''
   }
@@ -171,8 +169,8 @@ function withSkipNotice(
 }
 
 /** A version must fit into the header of a row. Some are kept in reserve for validating existing rows. */
-function checkVersions({ environment }: StatementCall, { tables = [] }: Partial<PlannedChange>): void {
-  const most = environment.clusterVersion < TABLE_HISTORY_LEVEL ? 65_000 : 16_000_000
+function checkVersions({ tables = [] }: Partial<PlannedChange>): void {
+  const most = 16_000_000
   if (tables.some(({ after }) => after !== null && (after.pending ?? after).version > most))
     throw new SqlFailure('SCHEMA_LIMIT', ['schema changes to one table', `${most}`, 'of the storage format'])
 }
@@ -252,7 +250,7 @@ export function ddlContext(
   const inputs = inputsOf(parsed.literals, parameters, undefined, environment, definitions)
   const { sequences } = call.tables
   const rows = assumedRows ?? (table === null ? 0 : call.tables.rowsOf(table.id))
-  const mayRewriteRows = table?.kind === 'shared' && environment.clusterVersion >= TRANSACTIONS_LEVEL
+  const mayRewriteRows = table?.kind === 'shared'
   const effects = new DdlSideEffects(definitions, rows, mayRewriteRows, call.hints.mustRewrite)
   effects.mayFillRows = table !== null && mayFillRows(call, table)
   return {
@@ -278,8 +276,7 @@ function hasLoggedRows({ host, definitions }: StatementCall, table: TableDefinit
 }
 
 /** F16: no gateway node can reach sharded rows, and an ordinary user must not enlarge the rows of other users. */
-function mayFillRows({ host, actor, environment }: StatementCall, table: TableDefinition): boolean {
-  if (environment.clusterVersion < TRAILERS_LEVEL) return false
+function mayFillRows({ host, actor }: StatementCall, table: TableDefinition): boolean {
   return table.kind === 'shared' || (isAtLeast(actor.role, 'service') && !mayHaveShardedRows(host, table))
 }
 

@@ -1,7 +1,6 @@
 /** CREATE and DROP COLLATION (D18). */
 
 import { must } from '../../lib/assert.ts'
-import { COLLATIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { localeOfCollation } from '../../sql/ddl/locales.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import {
@@ -13,14 +12,12 @@ import {
 } from '../../sql/schema/collations.ts'
 import { creationNamespace, isTemporaryTarget } from '../../sql/schema/resolver.ts'
 import type { RunnerOf } from '../call.ts'
-import { refusal } from '../runtime/outcome.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
 
 export const createCollation: RunnerOf<'create collation'> = (
   call,
   { name, ifNotExists, source, options },
 ) => {
-  if (call.environment.clusterVersion < COLLATIONS_LEVEL) throw refusal('UPGRADING')
   if (isTemporaryTarget(call, name)) throw notSupported('a temporary collation', '', name.at)
   const namespace = creationNamespace(call, name).name
   const copied = source && must(collationNamed(call, source), 'collation')

@@ -5,7 +5,6 @@ import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
-import { COLLATIONS_LEVEL, EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { orderName } from '../../sql/collation/orders.ts'
 import { localeOfDatabase } from '../../sql/ddl/locales.ts'
 import { namespaceOptions } from '../../sql/ddl/options.ts'
@@ -32,7 +31,7 @@ import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { userOfSlot } from '../replication/slots.ts'
 import { wait } from '../runtime/driver.ts'
-import { message, refusal } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import { warning } from '../runtime/reports.ts'
 import { changeSchema, confirmNewest, confirmSchema, newNamespace } from './change-schema.ts'
 import { copyDatabase } from './copy-database.ts'
@@ -63,7 +62,6 @@ export function createDatabase(
   const { settings: locale, unsupported = '' } = localeOfDatabase(
     statement.locale,
     databaseLocale(definitions, template?.text ?? 'template1'),
-    call.environment.clusterVersion >= COLLATIONS_LEVEL,
   )
   const database: DatabaseDefinition = {
     kind: 'database',
@@ -86,7 +84,6 @@ export function createDatabase(
     (EMPTY_TEMPLATES.includes(template.text) && definitions.database(template.text) === null)
   )
     return changeSchema(call, change, answer)
-  if (call.environment.clusterVersion < EXTENDED_DDL_LEVEL) throw refusal('UPGRADING')
   return inSchemaTransaction(call, function* (own) {
     yield* copyDatabase(own, template, database)
     return answer
@@ -106,11 +103,10 @@ function checkHarmlessName(definitions: Definitions, name: string, at: number): 
 
 /** D16: stored expressions keep the order that they were written under, so the database must have none yet. */
 export const setDatabaseLocale: RunnerOf<'database locale'> = function* (call, { name, locale: options }) {
-  const { definitions, environment } = call
-  if (environment.clusterVersion < COLLATIONS_LEVEL) throw refusal('UPGRADING')
+  const { definitions } = call
   if (canonicalDatabase(name.text) !== DEFAULT_DATABASE)
     throw notSupported('changing the locale of this database', 'give CREATE DATABASE the locale', name.at)
-  const { settings, unsupported } = localeOfDatabase(options, undefined, true)
+  const { settings, unsupported } = localeOfDatabase(options, undefined)
   if (settings === undefined) throw new SqlFailure('UNSUPPORTED_LOCALE', [unsupported ?? ''], name.at)
   const holder = must(definitions.namespace(DEFAULT_NAMESPACE), 'default namespace')
   const isUsed = [...definitions.tables, ...definitions.objects].some(

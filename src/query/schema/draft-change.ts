@@ -7,9 +7,7 @@ import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts
 import { locksOfSchemaChange } from '../../engine/locks/schema-locks.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { must } from '../../lib/assert.ts'
-import { SEQUENCE_LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { locksRows, type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
-import { tablesUsing } from '../../sql/ddl/dependencies.ts'
 import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -63,12 +61,11 @@ export function* draftChange(given: TransactionCall, planned: PlannedChange): Pa
     finished(table, applied.rowsOf(table.id) > 0 || state.writeSet.isPrivate(table.id)),
   )
   const { objects = [] } = planned
-  // A copy of a counter is safe only if the sequence's lock stops every draw from the original.
-  const mayCopyCounters = call.environment.clusterVersion >= SEQUENCE_LOCKS_LEVEL
+  // A copy of a counter is safe, because the sequence's lock stops every draw from the original.
   const change = {
     ...planned,
     tables,
-    objects: mayCopyCounters ? transaction.schema.withOwnCounters(objects) : objects,
+    objects: transaction.schema.withOwnCounters(objects),
   }
   try {
     checkUnused(call, planned)
@@ -171,24 +168,16 @@ function finished(replacement: TableReplacement, hasStoredRows: boolean): TableR
  * whose keys must not be validated against the old rows meanwhile.
  */
 function locksOf(
-  { definitions, environment }: TransactionCall,
+  { definitions }: TransactionCall,
   change: PlannedChange,
   schema: Definitions,
 ): readonly LockRequest[] {
   const created = change.tables.flatMap(({ id, after }) =>
     id === 0 && after !== null ? must(schema.table(after.namespace, after.name)?.oid, 'OID of a table') : [],
   )
-  // Until replicas check the locks of sequences, only that of its table stops a write plan from drawing a default.
-  const drawing = (environment.clusterVersion < SEQUENCE_LOCKS_LEVEL ? (change.objects ?? []) : [])
-    .filter(({ oid, after }) => {
-      const before = definitions.objectByOid(oid)
-      return before?.kind === 'sequence' && after?.kind === 'sequence' && before.restarts !== after.restarts
-    })
-    .flatMap(({ oid }) => tablesUsing(definitions, oid).flatMap((table) => table.oid ?? []))
   const children = definitions.tablesReferencing(change.rewrite?.table.oid ?? 0)
   return [
     ...leadingLocks(definitions, change.tables),
-    ...[...new Set(drawing)].map((oid) => objectLock(oid, 'exclusive')),
     ...locksOfSchemaChange(definitions, change),
     ...created.map((oid) => objectLock(oid, 'exclusive')),
     ...children.map(({ oid = 0 }) => objectLock(oid, 'shared')),

@@ -2,7 +2,6 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
-import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { schemaNamed } from '../../sql/ddl/comments.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { checkNamespaceName } from '../../sql/ddl/names.ts'
@@ -43,9 +42,9 @@ import {
   type NamespaceProperties,
   newNamespace,
   nextVersions,
+  replaced,
   replacedNamespace,
 } from './change-schema.ts'
-import { tableDrops } from './tables.ts'
 
 /** `access` has the owner that the statement names. */
 export function* createNamespace(
@@ -177,14 +176,13 @@ export const dropNamespace: RunnerOf<'drop namespace'> = function* (call, statem
 
 /** The change that drops namespaces with all that is in them, and `others` too. */
 export function namespaceDrops(
-  { host, definitions }: StatementCall,
+  { definitions }: StatementCall,
   dropped: readonly NamespaceDefinition[],
   others: readonly SchemaObject[],
 ): Partial<SchemaChange> {
   const namespaces = dropped.map(removal)
   const members = dropped.flatMap((namespace) => contentsOf(definitions, namespace))
-  const tables = tableDrops(host, members.filter(isTable))
-  if (host.group.state.engineLevel < POSTGRES_LEVEL) return { namespaces, tables }
+  const tables = members.filter(isTable).map((table) => replaced(table, null))
   const objects = [...members, ...others].flatMap((each) =>
     isTable(each) ? [] : { oid: each.oid, after: null },
   )

@@ -1,6 +1,5 @@
 /** CREATE, ALTER and DROP PUBLICATION (D1). The privileges on the publication itself are checked with its change. */
 
-import { REPLICATION_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import {
   ALL_OPERATIONS,
@@ -23,13 +22,11 @@ import type { PublicationDefinition } from '../../sql/schema/objects.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { type DeniedRole, deniedRole, objectDenial } from '../privileges/denials.ts'
 import { allows, isAdministrator } from '../privileges/holders.ts'
-import { refusal } from '../runtime/outcome.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
 
 export const createPublication: RunnerOf<'create publication'> = (call, statement) => {
   const { name, isAllTables, members, options } = statement
   const { definitions, environment } = call
-  if (environment.clusterVersion < REPLICATION_LEVEL) throw refusal('UPGRADING')
   const database = databaseOid(definitions, environment.database)
   if (database === 0) throw new SqlFailure('UNKNOWN_DATABASE', [environment.database])
   if (isBuiltInTemplate(definitions, environment.database)) throw new SqlFailure('BUILT_IN_TEMPLATE')

@@ -1,6 +1,5 @@
 /** CREATE, ALTER and DROP TEXT SEARCH CONFIGURATION (F43). */
 
-import { SEARCH_CONFIGS_LEVEL } from '../../protocol/cluster-versions.ts'
 import {
   changedMappings,
   initialMappings,
@@ -13,14 +12,12 @@ import type { SearchConfigDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, isTemporaryTarget } from '../../sql/schema/resolver.ts'
 import { searchConfigIn } from '../../sql/schema/search-configs.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import { refusal } from '../runtime/outcome.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
 
 const NOUN = 'Text search configuration'
 
 export const createSearchConfig: RunnerOf<'create search config'> = (call, { name, option, source }) => {
-  const { definitions, environment } = call
-  if (environment.clusterVersion < SEARCH_CONFIGS_LEVEL) throw refusal('UPGRADING')
+  const { definitions } = call
   const namespace = namespaceFor(call, name)
   const mappings = initialMappings(call, option, source)
   if (searchConfigIn(definitions, namespace, name.name))

@@ -1,7 +1,6 @@
 /** CREATE TABLE AS and SELECT INTO: a CREATE TABLE and an INSERT … SELECT in one transaction. */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { bindStatement } from '../../sql/binder/bind-query.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -16,7 +15,7 @@ import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { RunnerOf, StatementCall, TransactionCall } from '../call.ts'
 import { enterHome } from '../routing/enter-home.ts'
-import { asFinal, refusal } from '../runtime/outcome.ts'
+import { asFinal } from '../runtime/outcome.ts'
 import { planAsQuery, runQueryWrite } from '../writes/query-write.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
@@ -30,7 +29,6 @@ export const createAnyTable: RunnerOf<'create table', WriteDeps> = (call, statem
   if (partitionOf !== undefined) return createPartition(call, statement, partitionOf)
   if (likes !== undefined) return createTableLike(call, likes)
   if (contents === undefined) return createTable(call, statement)
-  if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) throw refusal('UPGRADING')
   return inSchemaTransaction(call, (own) => createAndFill(deps, own, statement, contents))
 }
 

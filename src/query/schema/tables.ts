@@ -1,13 +1,6 @@
 /** CREATE, DROP and TRUNCATE TABLE. */
 
-import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
-import {
-  ACCOUNTS_LEVEL,
-  ATOMIC_SCHEMA_LEVEL,
-  EXTENDED_DDL_LEVEL,
-  REPLICATION_LEVEL,
-} from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { isSameTable, newTable } from '../../sql/ddl/create-table.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
@@ -32,12 +25,10 @@ import {
   type NameResolution,
   searchedName,
 } from '../../sql/schema/resolver.ts'
-import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { TRUNCATION } from '../../sql/schema/schema-change.ts'
 import { newTableKind } from '../authorization.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
-import type { QueryHost } from '../host.ts'
-import { message, refusal } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import {
   changeSchema,
   checkStorage,
@@ -72,10 +63,6 @@ export function* createTable(
     return yield* skipRelation(call, namespaceName, table.name)
   }
   const kind = newTableKind(statement, call.actor, namespaceName)
-  // R7: members of the previous cluster version do not support these kinds of tables.
-  if (kind !== 'shared' && host.group.state.engineLevel < ACCOUNTS_LEVEL) throw refusal('UPGRADING')
-  if (statement.partitionBy && call.environment.clusterVersion < EXTENDED_DDL_LEVEL)
-    throw refusal('UPGRADING')
   if (parent !== undefined && kind !== 'shared')
     throw notSupported(`a ${kind.toUpperCase()} table as a partition`, '', at)
   const ddl = ddlContext(call, null)
@@ -128,7 +115,7 @@ export const dropTable: RunnerOf<'drop table'> = function* (call, statement) {
     yield* confirmNewest(call, anyExists)
   }
   const hasDependents = change.objects.length > 0 || change.tables.length > found.size
-  const proposed = hasDependents ? change : { tables: tableDrops(call.host, [...found]) }
+  const proposed = hasDependents ? change : { tables: [...found].map((table) => replaced(table, null)) }
   const earlier = yield* proposeChange(call, proposed)
   if (typeof earlier !== 'string') return earlier
   const dropped = [...found].map(({ id, namespace, name }) => {
@@ -136,18 +123,6 @@ export const dropTable: RunnerOf<'drop table'> = function* (call, statement) {
     return `Table ${namespace}.${name} dropped successfully${job === '' ? '' : `. Cleanup job: ${job}`}`
   })
   return message([...dropped, ...skipped].join('; '))
-}
-
-/** A binary of cluster version 9 takes quadratic time to drop many tables in one command. */
-const LEVEL_9_DROPS_MAX = 1_000
-
-/** Throws StatementFailure if one command cannot drop that many tables. */
-export function tableDrops(host: QueryHost, tables: readonly TableDefinition[]): readonly TableReplacement[] {
-  if (tables.length > LEVEL_9_DROPS_MAX && host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL)
-    throw new StatementFailure(
-      new SqlFailure('NEEDS_ATOMIC_CHANGES', [`dropping more than ${LEVEL_9_DROPS_MAX} tables`]),
-    )
-  return tables.map((table) => replaced(table, null))
 }
 
 /** Each table gets a new id, so the time does not depend on the number of rows. */
@@ -160,10 +135,9 @@ export function* truncate(call: StatementCall, statement: SyntaxOf<'truncate'>):
   const truncation =
     (statement.isCascade ? TRUNCATION.cascade : 0) |
     (statement.restartsIdentity ? TRUNCATION.restartIdentity : 0)
-  const marks = call.environment.clusterVersion >= REPLICATION_LEVEL && { truncation }
   const changes = tables.map((table) => {
     const after = emptied(nextVersion(withRestartedVersions(withoutCells(table))))
-    return { ...replaced(table, after), isEmptied: true, ...marks }
+    return { ...replaced(table, after), isEmptied: true, truncation }
   })
   const names = tables.map(({ namespace, name }) => `${namespace}.${name}`)
   const answer = message(`Table ${names.join(', ')} truncated successfully`)

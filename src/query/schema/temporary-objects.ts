@@ -2,7 +2,6 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import { temporarySchemaLock } from '../../engine/tables/temporary-namespaces.ts'
-import { TEMPORARY_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
@@ -21,7 +20,7 @@ import { authorizeTemporary } from '../privileges/temporary-access.ts'
 import { fixHome } from '../routing/enter-home.ts'
 import { SCHEMA_CHANGE } from '../routing/home.ts'
 import { resultOf } from '../runtime/driver.ts'
-import { message, NeedsTransaction, Restart, refusal } from '../runtime/outcome.ts'
+import { message, NeedsTransaction, Restart } from '../runtime/outcome.ts'
 import { newHolder } from '../session/session-holder.ts'
 import { TemporarySchema } from '../session/temporary-schema.ts'
 import type { Transaction } from '../transactions/transaction.ts'
@@ -52,7 +51,6 @@ export function* prepareForTemporary(call: StatementCall): Pauses {
   if (isBuiltInTemplate(definitions, environment.database)) throw new SqlFailure('BUILT_IN_TEMPLATE')
   authorizeTemporary(actor, environment.database)
   if (call.isRequest && executor.isWholeStep) throw new SqlFailure('TEMPORARY_IN_REQUEST')
-  if (environment.clusterVersion < TEMPORARY_LEVEL) throw refusal('UPGRADING')
   if (transaction === null) throw new NeedsTransaction()
   if (environment.temporary === undefined) yield* reserveSchema(transaction, call)
   else if (ownTemporary(call) !== null) return

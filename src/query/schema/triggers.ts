@@ -1,32 +1,24 @@
 /** CREATE, ALTER and DROP TRIGGER. */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { ROUTINES_LEVEL, TRIGGER_KINDS_LEVEL, WRITTEN_VIEWS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { withPartitionDependents } from '../../sql/ddl/partition-dependencies.ts'
 import { findTrigger, triggerNamed, withCreatedTrigger, withTrigger } from '../../sql/ddl/triggers.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
-import {
-  hasTransitionTables,
-  isTable,
-  type TableDefinition,
-  triggersOf,
-  withTriggers,
-} from '../../sql/schema/definition.ts'
+import { isTable, type TableDefinition, triggersOf, withTriggers } from '../../sql/schema/definition.ts'
 import { SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { tableOfView, withTriggersOf } from '../../sql/schema/view-table.ts'
 import { authorOf } from '../authorize-change.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
-import { message, refusal } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import { changeSchema, ddlContext, nextVersions, requireIdle } from './change-schema.ts'
 import { confirmUnchanged } from './objects.ts'
 
 export const createTrigger: RunnerOf<'create trigger'> = (call, statement) => {
-  if (call.environment.clusterVersion < ROUTINES_LEVEL) throw refusal('UPGRADING')
   const author = markedAuthor(statement.marks, authorOf(call), call.definitions)
   return changeTriggers(call, statement, 'created', (table) =>
     withCreatedTrigger(table, statement, author, ddlContext(call, table)),
@@ -72,7 +64,6 @@ function* changeTriggers(
   const found = findRelation(call, wanted)
   const answer = message(`Trigger ${name.text} on ${found.namespace}.${found.name} ${verb}`)
   if (found.kind === 'view') {
-    if (call.environment.clusterVersion < WRITTEN_VIEWS_LEVEL) throw refusal('UPGRADING')
     const changed = change(tableOfView(found))
     const numbered = triggersOf(changed).map((each) =>
       each.oid ? each : { ...each, oid: call.definitions.nextOid },
@@ -86,10 +77,6 @@ function* changeTriggers(
     throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], wanted.at)
   }
   const table = tableOf(call, wanted)
-  const isNewKind =
-    statement.kind === 'create trigger' &&
-    (table.partitioning || statement.constraintTiming || hasTransitionTables(statement))
-  if (isNewKind && call.environment.clusterVersion < TRIGGER_KINDS_LEVEL) throw refusal('UPGRADING')
   const partitions = partitionsOf(call.definitions, table)
   yield* requireIdle(call, partitions)
   // With OR REPLACE, the copy of a row trigger takes the place of a partition's own trigger of that name.

@@ -2,7 +2,6 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
-import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { withAttributes } from '../../sql/ddl/composite-types.ts'
 import { tablesUsing, viewsUsing } from '../../sql/ddl/dependencies.ts'
 import { checkCopiedBytes, hasInnerDomains, withDomainCopies } from '../../sql/ddl/domain-columns.ts'
@@ -30,14 +29,11 @@ import type {
   UserTypeDefinition,
 } from '../../sql/schema/objects.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import { refusal } from '../runtime/outcome.ts'
 import { ddlContext, nextVersions, requireIdle } from './change-schema.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 
 export const createType: RunnerOf<'create type'> = (call, statement) => {
-  if ('attributes' in statement && call.environment.clusterVersion < EXTENDED_TYPES_LEVEL)
-    throw refusal('UPGRADING')
   const named = newTypeName(call, statement.name)
   const after: UserTypeDefinition =
     'labels' in statement
@@ -120,7 +116,6 @@ function* replaceEnum(
 }
 
 export const createDomain: RunnerOf<'create domain'> = (call, statement) => {
-  if (call.environment.clusterVersion < EXTENDED_TYPES_LEVEL) throw refusal('UPGRADING')
   const after = newDomain(statement, call, ddlContext(call, null))
   return changeObjects(call, { objects: [{ oid: after.oid, after }] }, `Domain ${after.name} created`)
 }

@@ -1,7 +1,6 @@
 /** CREATE, ALTER and DROP VIEW (P10). */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { POSTGRES_LEVEL, ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { defineView } from '../../sql/binder/define-view.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { bindStoredView, mayGroup } from '../../sql/binder/stored-view.ts'
@@ -32,7 +31,7 @@ import { isTemporaryNamespace } from '../../sql/schema/temporary.ts'
 import { authorOf } from '../authorize-change.ts'
 import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { message, refusal } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import { notice } from '../runtime/reports.ts'
 import { changeSchema, confirmSchema, ddlContext, replaced } from './change-schema.ts'
 import { prepareForTemporary } from './temporary-objects.ts'
@@ -43,7 +42,6 @@ const LISTED = 20
 export function createView(call: StatementCall, statement: SyntaxOf<'create view'>): Pauses<StatementResult> {
   const { host, definitions, environment } = call
   const { dialect } = environment
-  if (environment.clusterVersion < POSTGRES_LEVEL) throw refusal('UPGRADING')
   const { name, at } = statement.view
   const { name: namespace } = creationNamespace(call, statement.view)
   const known = statement.isReplace ? definitions.member(namespace, name, dialect) : null
@@ -57,7 +55,7 @@ export function createView(call: StatementCall, statement: SyntaxOf<'create view
   // Routines have an author, and so do the views that use them or have side effects.
   const hasAuthor =
     known?.author !== undefined ||
-    (hasSideEffects && dialect === 'postgres' && environment.clusterVersion >= ROUTINES_LEVEL) ||
+    (hasSideEffects && dialect === 'postgres') ||
     query.dependsOn.some(({ oid }) => 'author' in (definitions.objectByOid(oid) ?? {}))
   const plain: ViewDefinition = {
     kind: 'view',

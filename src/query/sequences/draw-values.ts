@@ -8,11 +8,6 @@ import { onceCommand } from '../../engine/kv/once-command.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { must } from '../../lib/assert.ts'
-import {
-  KEYED_DRAWS_LEVEL,
-  SEQUENCE_LOCKS_LEVEL,
-  TRANSACTIONS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
@@ -75,7 +70,7 @@ export function* drawValues(
  * keys.
  */
 export function* setCounter(call: StatementCall, draw: SequenceDraw): Pauses<DrawnValues> {
-  const { host, session, transaction } = call
+  const { session, transaction } = call
   if (transaction?.schema.countsHere(draw.oid)) return yield* drawValues(call, [draw])
   const { value, isCalled } = must(draw.replacement, 'counter of setval()')
   session.setvalKey &&= {
@@ -85,9 +80,8 @@ export function* setCounter(call: StatementCall, draw: SequenceDraw): Pauses<Dra
       .digest(),
     fingerprint: session.setvalKey.fingerprint,
   }
-  const hasKeys = host.group.state.engineLevel >= KEYED_DRAWS_LEVEL
   try {
-    const drawn = yield* drawValues(call, [draw], hasKeys ? session.setvalKey : null)
+    const drawn = yield* drawValues(call, [draw], session.setvalKey)
     if (drawn.isApplied) session.setvalCalls++
     return drawn
   } catch (thrown) {
@@ -128,10 +122,8 @@ function valuesOfReply(draws: readonly SequenceDraw[], reply: Buffer): DrawnValu
 
 /** O15: the counters must be those of the log, and in the group that has the transaction's locks. */
 export function mayDrawWithLocks(call: TransactionCall): boolean {
-  const { host, state } = call.transaction
   return (
-    host.group.state.engineLevel >= SEQUENCE_LOCKS_LEVEL &&
-    state.draft.isEmpty &&
+    call.transaction.state.draft.isEmpty &&
     call.session.returnUnusedValues === null &&
     keepsSequenceLocks(call)
   )
@@ -185,12 +177,9 @@ export function* lockSequences(
   draws: readonly SequenceDraw[],
   isStreamed: boolean,
 ): Pauses {
-  const { engineLevel } = call.host.group.state
   const isNeeded =
-    keepsSequenceLocks(call) ||
-    (isStreamed && (call.transaction ?? call.session.transaction) === null) ||
-    (engineLevel < SEQUENCE_LOCKS_LEVEL && hasLocksInMeta(call))
-  if (!isNeeded || engineLevel < TRANSACTIONS_LEVEL) return
+    keepsSequenceLocks(call) || (isStreamed && (call.transaction ?? call.session.transaction) === null)
+  if (!isNeeded) return
   const holder = holderOf(call.host, call.session)
   const missing = sequenceLocks(call, draws).filter((request) => !holder.holds(request))
   yield* lock(holder, call, missing)
@@ -202,17 +191,12 @@ function sendDraw(
   locks: readonly LockRequest[],
 ): Pauses<ExecuteResult> {
   const { host, session } = call
-  const { engineLevel } = host.group.state
-  if (locks.length === 0 || engineLevel < TRANSACTIONS_LEVEL)
-    return wait((done) => host.group.execute(command, call.options, done))
+  if (locks.length === 0) return wait((done) => host.group.execute(command, call.options, done))
   if (keepsSequenceLocks(call)) return writeKeepingLocks(holderOf(host, session), call, command)
   // The session's holder is in the shard. No holder of the meta group waits for that, so there can be no deadlock.
   if ((call.transaction?.host ?? host) !== host) return heldWrite(newHolder(host, session), call, command)
   if (hasLocksInMeta(call)) return writeKeepingLocks(holderOf(host, session), call, command)
-  // Replicas of earlier versions would not report a conflict, so the locks come first there.
-  const firstLocks = engineLevel < SEQUENCE_LOCKS_LEVEL ? locks : undefined
   // Nothing waits for the last draw of a dropped query, which must not release the locks of later statements.
-  if (call.control.isDropped) return heldWrite(newHolder(host, session), call, command, firstLocks)
-  if (firstLocks === undefined) return sendWrite(host, call, command)
-  return heldWrite(holderOf(host, session), call, command, firstLocks)
+  if (call.control.isDropped) return heldWrite(newHolder(host, session), call, command)
+  return sendWrite(host, call, command)
 }

@@ -3,13 +3,12 @@
  * before it is committed. nextval() draws blocks of growing size.
  *
  * Invariant: the rest of each block is given up before the session requests a lock or draws elsewhere. Values that are
- * drawn under a lock therefore follow its order, and a session that is alone sees no gaps. Only the counter's
- * generation shows that no setval() came in between, so a cluster without generations takes no values back.
+ * drawn under a lock therefore follow its order, and a session that is alone sees no gaps. The counter's
+ * generation shows that no setval() came in between.
  */
 
 import { StatementFailure } from '../../api/command-error.ts'
 import { must } from '../../lib/assert.ts'
-import { SEQUENCE_LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceCounter, WaitingSequences } from '../../sql/expression/sequence-access.ts'
@@ -40,8 +39,6 @@ import { drawValues, lockSequences, setCounter } from './draw-values.ts'
 import { type DrawChange, drawOf, SEQUENCES_MAX } from './tentative-sequences.ts'
 
 const BLOCK_MAX = 1_024
-/** Without generations, a query draws this many values one by one, so that only a long one leaves a gap. */
-const SINGLE_DRAWS = 100
 /** Replicas count through a block value by value. */
 const RANGE_MAX = 100_000
 
@@ -50,8 +47,7 @@ interface Block {
   readonly sequence: SequenceDefinition
   /** The replicated counter after the command. */
   readonly end: SequenceCounter
-  /** Undefined if the cluster had no generations when the command was sent. */
-  readonly generation: number | undefined
+  readonly generation: number
   readonly size: number
   /** False after setval(), which tells the query nothing about the counter. */
   readonly isObserved: boolean
@@ -70,7 +66,6 @@ export class QuerySequences implements WaitingSequences {
   readonly #ranges = new Map<number, number>()
   /** The sequences whose blocks a default may have drawn, which does not show that a call may use them. */
   readonly #unauthorized = new Set<number>()
-  #draws = 0
   #isFresh = false
 
   constructor(call: StatementCall, requests: QueryRequests, plan: QueryPlan) {
@@ -85,9 +80,8 @@ export class QuerySequences implements WaitingSequences {
     if (isDefault) this.#unauthorized.add(oid)
     else if (this.#unauthorized.has(oid)) yield* this.#sequenceOf(oid, SEQUENCE_USES.nextval)
     if (block === undefined || block.left === 0) {
-      const avoidsGap = block?.generation === undefined && this.#draws++ < SINGLE_DRAWS
       // A counter of the transaction's own needs no command, and a savepoint may set it back at any time.
-      const most = avoidsGap || this.#call.transaction?.schema.countsHere(oid) ? 1 : BLOCK_MAX
+      const most = this.#call.transaction?.schema.countsHere(oid) ? 1 : BLOCK_MAX
       const count = this.#ranges.get(oid) ?? Math.min(most, 2 * (block?.size ?? 0) || 1)
       block = yield* this.#draw(yield* this.#sequenceOf(oid, isDefault ? null : SEQUENCE_USES.nextval), {
         count,
@@ -133,7 +127,7 @@ export class QuerySequences implements WaitingSequences {
     const { host, session } = this.#call
     if (session.returnUnusedValues === this.returnUnused) session.returnUnusedValues = null
     const draws = [...this.#blocks.values()]
-      .filter(({ left, generation }) => left > 0 && generation !== undefined)
+      .filter(({ left }) => left > 0)
       .map((block) => drawOf(block.sequence, returnOf(block)))
     this.#blocks.clear()
     if (draws.length === 0) return done()
@@ -170,7 +164,7 @@ export class QuerySequences implements WaitingSequences {
 
   *#draw(sequence: SequenceDefinition, change: DrawChange, mayLeaveGap = false): Pauses<Block> {
     const [call, requests] = [this.#call, this.#requests]
-    const { host, session } = call
+    const { session } = call
     const draw = drawOf(sequence, change)
     const { oid, count, replacement } = draw
     if (session.isReadOnly && changesCounter(draw) && !isTemporaryObject(sequence))
@@ -179,7 +173,6 @@ export class QuerySequences implements WaitingSequences {
     // The query keeps its blocks of other sequences through its own requests.
     if (session.returnUnusedValues === this.returnUnused) session.returnUnusedValues = null
     yield* requests.perform(lockSequences(call, [draw], this.#isStreamed))
-    const hasGenerations = host.group.state.engineLevel >= SEQUENCE_LOCKS_LEVEL
     const drawn = yield* requests.perform(
       replacement === null || mayLeaveGap ? drawValues(call, [draw]) : setCounter(call, draw),
     )
@@ -189,7 +182,7 @@ export class QuerySequences implements WaitingSequences {
     const block = {
       sequence,
       end,
-      generation: hasGenerations ? generation : undefined,
+      generation,
       size: count,
       isObserved: replacement === null,
       counter: replacement ?? start,

@@ -11,7 +11,6 @@ import { awaitShards } from '../../api/catalog-wait.ts'
 import { StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
-import { SCHEMA_EPOCH_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -332,8 +331,7 @@ export class StatementExecutor implements SessionExecutor {
     this.step = step
     this.hints.checksSchema =
       this.#outer === null &&
-      (this.#scope.client.dialect === 'postgres' || mayNamePublic(step, this.namespace)) &&
-      this.#host.group.state.engineLevel >= SCHEMA_EPOCH_LEVEL
+      (this.#scope.client.dialect === 'postgres' || mayNamePublic(step, this.namespace))
     this.#hasCatalogStatement = false
     this.hasRunRoutines = false
     this.remoteAnswer = null

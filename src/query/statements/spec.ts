@@ -2,7 +2,6 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
-import { RESULTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { NamedUse } from '../authorization.ts'
 import type { RunnerOf, StatementKind, SyntaxOf } from '../call.ts'
@@ -85,8 +84,6 @@ export interface StatementSpec<K extends StatementKind = StatementKind> {
   readonly countsAsWrite?: boolean
   /** A connection performs it (connection/connection-actions.ts), so only other sessions call `run`. */
   readonly isConnectionAction?: boolean
-  /** R13: from this cluster version on, its schema command takes its idempotency key, and it needs no marks. */
-  readonly keyLevel?: number
 }
 
 export const SPEC_DEFAULTS: Omit<Required<StatementSpec>, 'role' | 'changes' | 'run' | 'tag'> = {
@@ -109,7 +106,6 @@ export const SPEC_DEFAULTS: Omit<Required<StatementSpec>, 'role' | 'changes' | '
   mayPause: false,
   countsAsWrite: false,
   isConnectionAction: false,
-  keyLevel: RESULTS_LEVEL,
 }
 
 export type StatementRows = { readonly [K in StatementKind]: StatementSpec<K> }

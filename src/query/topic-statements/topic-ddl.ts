@@ -1,7 +1,6 @@
 /** CREATE, ALTER, CLEAR and DROP TOPIC. Each is one schema change, so it can also be part of a transaction. */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { TOPICS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { storedComputation } from '../../sql/ddl/stored-expression.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
@@ -20,7 +19,6 @@ import { schemaLimit } from '../../sql/schema/schema-change.ts'
 import { findTopic, lookUpTopic, routesOf, topicName } from '../../sql/schema/topics.ts'
 import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { refusal } from '../runtime/outcome.ts'
 import { ddlContext, requireIdle } from '../schema/change-schema.ts'
 import { changeObjects, confirmUnchanged } from '../schema/objects.ts'
 
@@ -34,9 +32,7 @@ const RETENTION_FIELDS: ReadonlyMap<string, keyof Retention> = new Map([
   ['retention_max_bytes', 'retentionBytes'],
 ])
 
-/** Only this statement needs the cluster version checked: the others need a topic. */
 export const createTopic: RunnerOf<'create topic'> = (call, statement) => {
-  if (call.host.group.state.engineLevel < TOPICS_LEVEL) throw refusal('UPGRADING')
   const { name, ifNotExists, partitions, options, at } = statement
   const namespace = creationNamespace(call, name).name
   const known = call.definitions.topic(namespace, name.name)

@@ -10,7 +10,6 @@ import { type IndexShape, shapeOf } from '../../engine/write-plans/table-shape.t
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import type { Slice } from '../../lib/slice.ts'
-import { TRAINED_INDEXES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { hasRoomForCells, trainableMetric, trainedCompanion } from '../../sql/ddl/vector-companions.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -82,7 +81,6 @@ export class IndexTraining implements LeaderJob {
 
   *run(pass: JobPass): JobSteps {
     const { state } = this.#deps.host.group
-    if (state.engineLevel < TRAINED_INDEXES_LEVEL) return
     const known = this.#progress
     this.#progress = new Map()
     const subjects = [...tablesWith(state.tables.definitions, 'vectors')]

@@ -5,7 +5,6 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { hasNondeterministicCollation } from '../expression-binder/collated-operands.ts'
-import { requireNewerSql } from '../expression-binder/sql-json.ts'
 import { localName } from '../names/name-match.ts'
 import type { CommonTableSyntax, QuerySyntax, WithClause } from '../parser/query-syntax.ts'
 import { isSameType } from '../types/compatibility.ts'
@@ -55,7 +54,6 @@ export function bindWith(query: WithClause, around: Environment): BoundWith {
     if (bound === 'in progress')
       throw new SqlFailure('NOT_SUPPORTED', ['mutual recursion between WITH queries', ''], at)
     if (bound !== null) return bound
-    if (syntax.query.kind === 'merge') requireNewerSql('MERGE within WITH', statement.context.inputs, at)
     definition.bound = 'in progress'
     const commonTable = seeing(query.isRecursive ? query.with.length : position)
     const environment = { ...around, commonTable, omitsSystemColumns: false }

@@ -1,6 +1,5 @@
 /** CREATE VIEW: binds the query once, to learn its columns and what it depends on (P10). */
 
-import { VIEW_ROWS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { declaredType } from '../ddl/declared-type.ts'
 import { viewsUsing } from '../ddl/dependencies.ts'
@@ -51,14 +50,14 @@ export function defineView(
   { clock, catalogs }: Pick<StatementContext, 'clock' | 'catalogs'>,
 ): ViewQuery {
   const { text, textAt } = statement
-  const { dialect, searchPath, timeZone, intervalStyle, clusterVersion } = context.environment
+  const { dialect, searchPath, timeZone, intervalStyle } = context.environment
   if (text.length > limits.sqlViewLength)
     throw new SqlFailure(
       'SCHEMA_LIMIT',
       ['characters in a view', `${limits.sqlViewLength}`, 'sqlViewLength'],
       textAt,
     )
-  const recorder = new NameRecorder(context, dialect === 'postgres' && clusterVersion >= VIEW_ROWS_LEVEL)
+  const recorder = new NameRecorder(context, dialect === 'postgres')
   const { columns, hasSideEffects } = bindText(statement, context, recorder)
   if (recorder.hasReferences) recorder.recordConstants(catalogs)
   const { sources, references, functionRows } = recorder.names
@@ -87,12 +86,8 @@ export function defineView(
   }
 }
 
-/** Older nodes would take each of these stars for one record. */
-function expandsStars({ text, textAt }: ViewSyntax, { dialect, clusterVersion }: SqlEnvironment): boolean {
-  const [star] = dialect === 'postgres' ? ambiguousStars(parseViewQuery(text, dialect).query) : []
-  if (star === undefined || clusterVersion >= VIEW_ROWS_LEVEL) return star !== undefined
-  const hint = 'list the columns, or finish the upgrade of the cluster'
-  throw new SqlFailure('NOT_SUPPORTED', ['this use of a star in a view', hint], textAt + star.at)
+function expandsStars({ text }: ViewSyntax, { dialect }: SqlEnvironment): boolean {
+  return dialect === 'postgres' && ambiguousStars(parseViewQuery(text, dialect).query).length > 0
 }
 
 /** The text is parsed by itself, as it will be for every use, because sources are identified by token numbers. */

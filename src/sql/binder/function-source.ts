@@ -1,6 +1,5 @@
 /** Binding of a function in FROM, which becomes a lateral subquery that expands one row. */
 
-import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { binderOf } from '../expression-binder/bind.ts'
@@ -59,19 +58,6 @@ export function bindFunction(
   const first = statement.relations
   const found = syntax.calls.flatMap((one) => callsOf(one, scope))
   const calls = found.map(({ call }) => ({ ...call, relation: statement.newRelation() }))
-  // Every node must be able to read a view.
-  const isNewForm =
-    syntax.isRowsFrom === true || calls.some(({ columns }) => columns[0]?.type.kind === 'record')
-  if (
-    isNewForm &&
-    statement.context.observer?.hasReferences === false &&
-    scope.inputs.environment.clusterVersion < ROUTINES_LEVEL
-  )
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      ['this function in the FROM of a view', 'finish the upgrade of the cluster'],
-      at,
-    )
   const isProcedure = syntax.calls.some(({ call }) => call.isProcedure)
   const known: FunctionColumn[] = []
   let width = 0

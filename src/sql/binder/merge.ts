@@ -11,7 +11,6 @@ import { coerce, condition as test } from '../expression-binder/coerce.ts'
 import { conjunction, conjunctsOf } from '../expression-binder/conditions.ts'
 import { chargeCopies } from '../expression-binder/plan-size.ts'
 import { MERGE_ACTION, type NameScope } from '../expression-binder/scope.ts'
-import { requireNewerSql } from '../expression-binder/sql-json.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax, MergeAction, MergeClauseSyntax, MergeSyntax } from '../parser/query-syntax.ts'
 import { isExpanded, valuesOf } from '../parser/walk.ts'
@@ -79,8 +78,6 @@ export function mergeBlock(
   const firstSubquery = statement.subqueries.length
   const on = bindCondition(syntax.on, matched, 'JOIN/ON')
   const keepsTargets = syntax.clauses.some(({ lacksSource }) => lacksSource)
-  if (syntax.clauses.some(({ namesSide }) => namesSide) || syntax.returning.length > 0)
-    requireNewerSql('this form of MERGE', inputs, syntax.at)
   const ofTarget = scopeOf(target.names)
   const bound = syntax.clauses.map((clause) =>
     bindClause(clause, target, clause.lacksSource ? ofTarget : clause.isMatched ? matched : unmatched),

@@ -10,7 +10,6 @@ import type { Expression } from '../expression/expression.ts'
 import { extensionDependency } from '../expression-binder/extension-calls.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { lookUpType, visibleBuiltin } from '../expression-binder/named-type.ts'
-import { requireNewerSql } from '../expression-binder/sql-json.ts'
 import { CASTS } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { QualifiedName } from '../names/object-name.ts'
@@ -22,7 +21,6 @@ import { typeDependency } from '../schema/needed-objects.ts'
 import type { Dependency, FunctionRow, NameReference, StoredNames, ViewSource } from '../schema/objects.ts'
 import { FIRST_OID } from '../schema/oids.ts'
 import type { NameResolution } from '../schema/resolver.ts'
-import { inPostgresVersion } from '../schema/system-tables.ts'
 import { numberedFields } from '../schema/user-types.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { elementOf, hasPart, isComposite, type SqlType } from '../types/sql-type.ts'
@@ -153,10 +151,6 @@ export class NameRecorder implements BindingObserver {
   source({ at }: QualifiedName, input: ViewInput, relation: number): void {
     const oid = input.kind === 'system' ? 0 : (input.oid ?? 0)
     const { namespace, name } = input
-    // A source lists all columns, and a node of an earlier release knows only those of PostgreSQL 15, without pg_lsn.
-    const hasLsn = input.kind === 'system' && input.columns.some(({ type }) => type.kind === 'pg_lsn')
-    if (hasLsn || input.columns !== inPostgresVersion(input, 15).columns)
-      requireNewerSql(`a definition that reads the newer columns of ${name}`, this.#resolution, at)
     const source = { at, oid, namespace, name, columns: sourceColumns(input) }
     this.#sources.set(at, source)
     if (input.kind !== 'view') this.#tables.set(relation, source)

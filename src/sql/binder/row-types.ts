@@ -7,7 +7,7 @@ import type { RelationRowType, WholeRow } from '../expression-binder/scope.ts'
 import type { NamedTable } from '../parser/query-syntax.ts'
 import { columnType, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
-import { rowIdentityIn } from '../schema/user-types.ts'
+import { rowIdentityOf } from '../schema/user-types.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import type { NamedColumn } from './source-names.ts'
 import type { Environment } from './statement.ts'
@@ -35,9 +35,9 @@ export function rowTypeOf(
   current: () => Fields,
   { statement }: Environment,
 ): RelationRowType {
-  const { inputs, observer } = statement.context
+  const { observer } = statement.context
   if (stored !== undefined && stored().hasCurrentRow !== true) return { name }
-  const named = rowIdentityIn(inputs.environment, owner)
+  const named = rowIdentityOf(owner)
   if (stored === undefined && !observer?.hasReferences) return { name, named }
   let fields: Fields | undefined
   const currentFields = (): Fields => {

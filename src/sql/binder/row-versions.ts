@@ -3,9 +3,7 @@
  * A statement gets them only if it names one that means nothing else.
  */
 
-import { NEWER_SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { notSupported, SqlFailure } from '../errors/failure.ts'
-import { requireNewerSql } from '../expression-binder/sql-json.ts'
 import type { ExpressionSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
 import { columnAt, columnNumber, MARKER_INDEX } from './column-numbers.ts'
@@ -32,15 +30,12 @@ export function withRowVersions(
   const { versionNames: given = {}, at } = syntax
   if (statement.dialect === 'classic' || (syntax.versionNames === undefined && !namesVersion(syntax, names)))
     return { names }
-  const { inputs, observer } = statement.context
-  const check = (): void => {
-    requireNewerSql('OLD or NEW in RETURNING', inputs, at)
-    if (observer !== undefined)
+  if (statement.context.observer !== undefined) {
+    const refuse = (): never => {
       throw notSupported('OLD or NEW in the RETURNING of an unquoted body', 'quote the body', at)
+    }
+    return syntax.versionNames === undefined ? { names: withRefusedVersions(names, refuse) } : refuse()
   }
-  if (syntax.versionNames !== undefined) check()
-  if (observer !== undefined || inputs.environment.clusterVersion < NEWER_SQL_LEVEL)
-    return { names: withRefusedVersions(names, check) }
   const versions = { old: updated ?? statement.newRelation(), new: statement.newRelation() }
   const tables = new Map(names.tables)
   // An alias of WITH hides the default name of the other version.
@@ -57,12 +52,8 @@ export function withRowVersions(
 }
 
 /** A subquery may have its own table or column of such a name, so `refuse` is called only if a version is reached. */
-function withRefusedVersions(names: SourceNames, refuse: () => void): SourceNames {
-  const refused = (): [] => {
-    refuse()
-    return []
-  }
-  const row = { ...NO_NAMES, columns: refused, find: refused }
+function withRefusedVersions(names: SourceNames, refuse: () => never): SourceNames {
+  const row = { ...NO_NAMES, columns: refuse, find: refuse }
   return { ...names, tables: new Map([...VERSIONS.map((name) => [name, row] as const), ...names.tables]) }
 }
 

@@ -112,7 +112,7 @@ function arrayAggregate(
 ): Pick<Aggregate, 'aggregate' | 'type' | 'args'> {
   const { dialect } = inputs.environment
   const type: SqlType = dialect === 'postgres' ? arrayOfItems(item.type) : { kind: 'json' }
-  if (dialect === 'postgres') checkSubarray(item, inputs, at)
+  if (dialect === 'postgres') checkSubarray(item, at)
   return { aggregate: must(aggregatesNamed('array_agg', dialect)[0], 'ARRAY_AGG'), type, args: [item] }
 }
 

@@ -241,7 +241,7 @@ function bindCallee(
     return refuseCall(name, bound, at, scope.inputs)
   const { callee } = found
   checkFunctionVersion(callee, scope.inputs.environment.clusterVersion, at)
-  if (name === 'array_agg') checkSubarray(bound[0] as Expression, scope.inputs, at)
+  if (name === 'array_agg') checkSubarray(bound[0] as Expression, at)
   const args = castArguments(found.signature, bound, name, at, scope.inputs, unifyColumn)
   if ('isOrderedSet' in callee && callee.isOrderedSet && !args.slice(1).every(isRowIndependent)) {
     throw new SqlFailure('SHARE_OF_ROW', [name], at)

@@ -1,10 +1,6 @@
 /** Column definitions: lookup by name, and construction of a new column. */
 
-import {
-  COMPOSITE_COLUMNS_LEVEL,
-  RELEASE_19_LEVEL,
-  STORAGE_SETTINGS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -103,8 +99,7 @@ export function newColumn(
     addedIn: version,
     initial: null,
     droppedIn: 0,
-    ...(syntax.tuning?.compression &&
-      ddl.inputs.environment.clusterVersion >= STORAGE_SETTINGS_LEVEL && { tuning: syntax.tuning }),
+    ...(syntax.tuning?.compression && { tuning: syntax.tuning }),
   }
   return syntax.isGenerated || syntax.computed !== null
     ? column
@@ -230,12 +225,8 @@ export function declaredType(name: Name, syntax: ColumnSyntax['type'], scope: Ty
   return { type, maxLength: textLength(syntax) }
 }
 
-function checkColumnParts(type: SqlType, { definitions, environment }: TypeScope, at: number): void {
+function checkColumnParts(type: SqlType, { definitions }: TypeScope, at: number): void {
   if (!hasPart(type, isComposite) && !hasDomain(withoutDomain(type))) return
-  if (environment.clusterVersion < COMPOSITE_COLUMNS_LEVEL) {
-    const what = `a column of the type ${postgresTypeText(type)}`
-    throw new SqlFailure('NOT_SUPPORTED', [what, 'finish the upgrade of the cluster'], at)
-  }
   // The stored values could not follow the changes of a table or view.
   const row = partsOf(type).find(
     (part) => isComposite(part) && definitions?.objectByOid(part.named.owner)?.kind !== 'composite',

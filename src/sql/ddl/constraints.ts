@@ -1,6 +1,5 @@
 /** Indexes and constraints: adding them to a table definition, and generating their names. */
 
-import { EXCLUSION_LEVEL, EXTENDED_DDL_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { columnAt } from '../binder/column-numbers.ts'
 import { nameOf } from '../binder/select-list.ts'
@@ -126,7 +125,6 @@ function withExclusion(
   const refuse = (what: string, hint = ''): never => {
     throw new SqlFailure('NOT_SUPPORTED', [`an exclusion constraint ${what}`, hint], at)
   }
-  checkClusterVersion('an exclusion constraint', ddl, EXCLUSION_LEVEL)
   if (table.partitioning !== undefined) refuse('on a partitioned table')
   if (table.kind !== 'shared') refuse(`on a ${table.kind.toUpperCase()} table`)
   const isOrdered = method === 'btree' || method === 'hash'
@@ -145,18 +143,6 @@ function withExclusion(
       ? { ...unique, isUnique: timing === undefined, isExclusion: true }
       : { ...index, timing: timing ?? 'immediate', isExclusion: true }
   return { ...indexed, indexes: indexed.indexes.with(-1, exclusion) }
-}
-
-export function checkClusterVersion(
-  what: string,
-  { inputs }: TableDdlContext,
-  level = EXTENDED_DDL_LEVEL,
-): void {
-  if (inputs.environment.clusterVersion >= level) return
-  throw new SqlFailure('NOT_SUPPORTED', [
-    `${what} before cluster version ${level}`,
-    'finish upgrading the cluster',
-  ])
 }
 
 function checkKeyCount(count: number, at: number): void {
@@ -192,10 +178,7 @@ export function withPrimaryKey(
     throw new SqlFailure('NOT_SUPPORTED', ['jsonb in a primary key', 'use UNIQUE NOT NULL'], at)
   for (const id of primaryKey) refuseNondeterministic(columnOf(table, id).type, 'primary keys', at)
   const primaryKeyIncluded = included.map((column) => columnNamed(table.columns, column, dialect, IN_KEY).id)
-  if (included.length > 0) {
-    checkClusterVersion('INCLUDE in a primary key', ddl)
-    checkKeyCount(columns.length + included.length, at)
-  }
+  if (included.length > 0) checkKeyCount(columns.length + included.length, at)
   return {
     ...withKeyParameters(table, parameters, ddl.inputs.environment),
     columns: table.columns.map((column) =>
@@ -215,7 +198,6 @@ export function withIndex(
 ): TableDefinition {
   const { columns: keys, included = [], isUnique, isNullUnique, exclusionOperators, at } = syntax
   const { dialect } = ddl.inputs.environment
-  if (isNullUnique) checkClusterVersion('NULLS NOT DISTINCT', ddl)
   const { method = 'btree' } = syntax
   const isOrdered = method === 'btree' || method === 'hash'
   const ids = keys.map(({ expression }) => {
@@ -245,7 +227,7 @@ export function withIndex(
     isUnique,
     ...(isNullUnique && { isNullUnique }),
     ...(exclusionOperators && { exclusionOperators }),
-    ...deferrableFields(table, syntax, ddl),
+    ...deferrableFields(table, syntax),
     state: ddl.hasRows ? 'filling' : 'ready',
     problem: '',
   }
@@ -258,10 +240,8 @@ export function withIndex(
 function deferrableFields(
   { kind }: TableDefinition,
   { timing = 'immediate', isNullUnique, at }: IndexSyntax,
-  ddl: TableDdlContext,
 ): Partial<IndexDefinition> {
   if (timing === 'immediate') return {}
-  checkClusterVersion('UNIQUE … DEFERRABLE', ddl, EXTENDED_DDL_LEVEL)
   if (isNullUnique) throw new SqlFailure('NOT_SUPPORTED', ['DEFERRABLE with NULLS NOT DISTINCT', ''], at)
   // Expired rows keep their entries for a while.
   if (kind === 'stream')
@@ -313,8 +293,7 @@ function postgresFields(
   const operatorClasses = columns.map(({ operatorClass }) =>
     operatorClass && OPTIONAL_CLASSES.test(operatorClass.name) ? operatorClass.name : '',
   )
-  const hasClasses =
-    operatorClasses.some(Boolean) && ddl.inputs.environment.clusterVersion >= TRANSACTIONS_LEVEL
+  const hasClasses = operatorClasses.some(Boolean)
   return {
     dialect: 'postgres',
     ...(hasClasses && { operatorClasses }),
@@ -388,7 +367,6 @@ export function withCheck(
   const stored = storedCheck({ expression: condition, text }, table, ddl)
   // CREATE TABLE ignores NOT VALID.
   const isSkipped = isNotValid && table.version > 1
-  if (isSkipped) checkClusterVersion('CHECK … NOT VALID', ddl)
   const numbers = checkNumbers.get(table.checks) ?? new Map<string, number>()
   checkNumbers.delete(table.checks)
   const check: CheckDefinition = {

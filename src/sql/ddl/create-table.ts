@@ -1,6 +1,5 @@
 /** CREATE TABLE: builds the table definition. */
 
-import { HASH_PARTITIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { namedIn } from '../names/name-match.ts'
@@ -18,13 +17,7 @@ import { encodeTableShape } from '../schema/definition-codec.ts'
 import { withKeyIndexes } from '../schema/key-indexes.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
 import { columnDefault, columnNamed, newColumn, withoutField } from './columns.ts'
-import {
-  checkClusterVersion,
-  type TableDdlContext,
-  withConstraint,
-  withIndex,
-  withPrimaryKey,
-} from './constraints.ts'
+import { type TableDdlContext, withConstraint, withIndex, withPrimaryKey } from './constraints.ts'
 import { withDomainCopies } from './domain-columns.ts'
 import { withGeneration, withNewSequences } from './generated-columns.ts'
 import { checkName, checkQuotedName } from './names.ts'
@@ -90,7 +83,6 @@ export function newTable(
   for (const column of columns) definition = withGeneration(definition, column, ddl)
   const complete = withNewSequences(ddl)
   if (defersDefaults) for (const column of columns) definition = withDefault(definition, column, complete)
-  if (statement.partitionBy?.strategy === 'hash') checkClusterVersion('HASH', ddl, HASH_PARTITIONS_LEVEL)
   if (statement.partitionBy) definition = withPartitionKey(definition, statement.partitionBy, ddl.inputs)
   definition = withTuningOptions(definition, statement.options, false, ddl.inputs.environment)
   for (const constraint of all)

@@ -2,7 +2,6 @@
 
 import { notSupported, SqlFailure } from '../errors/failure.ts'
 import { columnsOf } from '../expression/expression.ts'
-import { requireNewerSql } from '../expression-binder/sql-json.ts'
 import type { SequenceOptions } from '../parser/object-syntax.ts'
 import type { ColumnSyntax, TableChange } from '../parser/syntax.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
@@ -36,7 +35,6 @@ export function withGeneration(
     return withSequence(table, column, kind, identity ?? {}, ddl)
   }
   const generated = storedComputation(computed, table, ddl, 'generation expression', column.type)
-  if (syntax.isVirtual) requireNewerSql('a virtual generated column', ddl.inputs, at)
   return checkedComputations(
     withColumn(table, column.id, { generated, ...(syntax.isVirtual && { isVirtual: true }) }),
     at,

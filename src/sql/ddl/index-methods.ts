@@ -1,6 +1,5 @@
 /** Index methods (F18): validates a GIN, GiST, SP-GiST, BRIN or vector index, and chooses how it is built (F21). */
 
-import { EXCLUSION_LEVEL, EXTENDED_DDL_LEVEL, VECTOR_INDEXES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -52,9 +51,6 @@ export function withMethod(
     ])
   }
   const isVector = isVectorMethod(method)
-  const level = isVector ? VECTOR_INDEXES_LEVEL : method === 'spgist' ? EXCLUSION_LEVEL : EXTENDED_DDL_LEVEL
-  if (scope.environment.clusterVersion < level)
-    refuse(`before cluster version ${level}`, 'finish upgrading the cluster')
   if ((isVector || method === 'spgist') && columns.length > 1) refuse('on several columns')
   if (index.isUnique) refuse('that is unique')
   if (index.included !== undefined && method !== 'gist' && method !== 'spgist')
@@ -98,7 +94,7 @@ function writtenClass(
 export function withOperatorClasses(
   table: TableDefinition,
   index: IndexDefinition,
-  { definitions, environment }: TypeScope,
+  { definitions }: TypeScope,
 ): IndexDefinition {
   const { extractors: _extractors, dependsOn: _dependsOn, operatorClasses, ...rest } = index
   const { declaredMethod: method } = index
@@ -118,14 +114,8 @@ export function withOperatorClasses(
   const isExclusion = index.exclusionOperators !== undefined
   if (isExclusion) checkExclusionOperators(table, index)
   const hasTokens = method === 'gin' || isExclusion || classes.some(({ extractor }) => extractor !== 'scalar')
-  const unbounded = classes.find(({ input }) => UNBOUNDED_INPUTS.includes(input))
-  if (!hasTokens && unbounded !== undefined && environment.clusterVersion < EXCLUSION_LEVEL)
-    throw new SqlFailure('NOT_SUPPORTED', [
-      `a ${method} index on type ${unbounded.input}`,
-      'use a B-tree index',
-    ])
   // A B-tree would refuse long values that the declared method accepts.
-  const isGin = hasTokens || unbounded !== undefined
+  const isGin = hasTokens || classes.some(({ input }) => UNBOUNDED_INPUTS.includes(input))
   const extensions = new Set(classes.flatMap(({ extension }) => extension ?? []))
   return {
     ...rest,

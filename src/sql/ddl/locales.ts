@@ -10,11 +10,10 @@ export interface DatabaseLocale {
   readonly unsupported?: string
 }
 
-/** What is not given comes from the template. Before cluster version 18, `mayCollate` is false. */
+/** What is not given comes from the template. */
 export function localeOfDatabase(
   options: Readonly<Record<string, string>>,
   template: LocaleSettings | undefined,
-  mayCollate: boolean,
 ): DatabaseLocale {
   if (Object.keys(options).length === 0) return { settings: template }
   const base = template ?? C_LOCALE
@@ -26,9 +25,7 @@ export function localeOfDatabase(
   const ctype = options.lc_ctype ?? all ?? base.ctype ?? base.locale
   const locale = provider === 'libc' ? collate : ((provider === 'icu' ? icu : builtin) ?? all ?? base.locale)
   const settings = { provider, locale, collate, ctype }
-  const order = orderName(settings)
-  if (order === null || (order !== '' && !mayCollate)) return { settings: undefined, unsupported: locale }
-  return { settings: mayCollate ? settings : undefined }
+  return orderName(settings) === null ? { settings: undefined, unsupported: locale } : { settings }
 }
 
 /** The options of CREATE COLLATION. Throws SqlFailure. */

@@ -1,6 +1,5 @@
 /** Routine names in DDL: resolves the types of a signature, and finds the routine that it names. */
 
-import { RANGE_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../binder/find-table.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { checkTypeVersion, namedType } from '../expression-binder/named-type.ts'
@@ -35,11 +34,8 @@ export function signatureTypeOid(resolution: NameResolution, syntax: SignatureTy
     return declaredOid(columnType(column))
   }
   const { name, namespace = PG_CATALOG, isArray, at } = syntax
-  if (namespace === PG_CATALOG && !isArray && Object.hasOwn(PSEUDO_TYPES, name)) {
-    if (name.endsWith('range') && resolution.environment.clusterVersion < RANGE_TYPES_LEVEL)
-      throw new SqlFailure('NOT_SUPPORTED', [`the type ${name}`, 'finish the upgrade of the cluster'], at)
+  if (namespace === PG_CATALOG && !isArray && Object.hasOwn(PSEUDO_TYPES, name))
     return PSEUDO_TYPES[name as keyof typeof PSEUDO_TYPES]
-  }
   try {
     return declaredOid(namedType(syntax, resolution))
   } catch (error) {

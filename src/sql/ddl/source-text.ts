@@ -3,7 +3,6 @@
  * name in it meant, so that the text can be brought up to date after any rename.
  */
 
-import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { configReferences } from '../expression-binder/config-names.ts'
@@ -48,9 +47,8 @@ export function sourceOf(
   inputs: StatementInputs,
   clock?: SessionClock,
 ): Pick<StoredExpression, 'source' | 'references'> {
-  const { dialect, clusterVersion, timeZone, intervalStyle } = inputs.environment
+  const { dialect, timeZone, intervalStyle } = inputs.environment
   if (dialect !== 'postgres' || text === '') return {}
-  if (clusterVersion < TRANSACTIONS_LEVEL) return { source: text }
   const references = [...namesIn(syntax, table, inputs), ...configReferences(bound)]
   const literals = new Map<number, TypedLiteral>()
   const first = syntax.at - parseExpressionText(text).expression.at

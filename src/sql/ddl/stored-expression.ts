@@ -1,7 +1,7 @@
 /** Stored expressions: defaults, checks and computed values as definitions hold them, with constants folded. */
 
 import { must } from '../../lib/assert.ts'
-import { EXTENDED_DDL_LEVEL, RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { columnAt } from '../binder/column-numbers.ts'
 import { bindGateway, bindStored, withoutDraws } from '../binder/gateway-expression.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -225,7 +225,7 @@ function hasMutableBuiltIn(bound: Expression): boolean {
 }
 
 function mayKeepText({ text }: WrittenExpression, { inputs: { environment } }: DdlContext): boolean {
-  return text !== '' && environment.dialect === 'postgres' && environment.clusterVersion >= EXTENDED_DDL_LEVEL
+  return text !== '' && environment.dialect === 'postgres'
 }
 
 function notFrozen(what: string, at: number): SqlFailure {

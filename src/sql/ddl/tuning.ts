@@ -3,7 +3,6 @@
  * but migration tools compare them all, so they are kept from cluster version 18 on.
  */
 
-import { STORAGE_SETTINGS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { matchName } from '../names/name-match.ts'
@@ -56,8 +55,8 @@ const COLUMN_PARAMETERS: KnownParameters = {
   n_distinct_inherited: between(-1, Number.MAX_VALUE),
 }
 
-export function keepsTuning({ dialect, clusterVersion }: SqlEnvironment): boolean {
-  return dialect === 'postgres' && clusterVersion >= STORAGE_SETTINGS_LEVEL
+export function keepsTuning({ dialect }: SqlEnvironment): boolean {
+  return dialect === 'postgres'
 }
 
 /** Whether the option of a table is one of PostgreSQL's, rather than one of ours. */

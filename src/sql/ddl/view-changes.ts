@@ -1,6 +1,5 @@
 /** The options of a view and the defaults of its columns (F35). */
 
-import { ROLES_LEVEL, WRITTEN_VIEWS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { bindQuery } from '../binder/bind-query.ts'
 import { NO_UPDATABLE_COLUMNS, updatabilityOf } from '../binder/updatable-views.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -10,7 +9,7 @@ import { checkOptionOf, type ViewDefinition, viewOptions } from '../schema/objec
 import { currentType } from '../schema/user-types.ts'
 import { tableOfView } from '../schema/view-table.ts'
 import { columnNamed } from './columns.ts'
-import { checkClusterVersion, type TableDdlContext } from './constraints.ts'
+import type { TableDdlContext } from './constraints.ts'
 import { isTrue, SWITCH, withParameters } from './relation-parameters.ts'
 import { storedDefault } from './stored-expression.ts'
 
@@ -29,19 +28,14 @@ export function withViewOptions(
 ): ViewDefinition {
   const { environment } = ddl.inputs
   const options = withParameters(viewOptions(view), given, isReset, VIEW_PARAMETERS)
-  const isSet = (name: string): true | undefined =>
-    (environment.clusterVersion >= ROLES_LEVEL && isTrue(options, name)) || undefined
+  const isSet = (name: string): true | undefined => isTrue(options, name) || undefined
   const after = {
     ...view,
     isBarrier: isSet('security_barrier'),
     isInvoker: isSet('security_invoker'),
     options,
   }
-  if (checkOptionOf(after) === undefined)
-    return options.length > 0 && environment.clusterVersion >= WRITTEN_VIEWS_LEVEL
-      ? after
-      : { ...after, options: undefined }
-  checkClusterVersion('WITH CHECK OPTION', ddl, WRITTEN_VIEWS_LEVEL)
+  if (checkOptionOf(after) === undefined) return options.length > 0 ? after : { ...after, options: undefined }
   const found = updatabilityOf(after, { definitions: ddl.definitions, environment, bindQuery })
   if (typeof found !== 'string' && found.columns.some(Boolean)) return after
   throw new SqlFailure('CHECK_OPTION_NOT_UPDATABLE', [
@@ -66,7 +60,6 @@ export function withViewAction(
   if (action.kind === 'options') return withViewOptions(view, action.options, action.isReset === true, ddl)
   if (action.kind !== 'default')
     throw new SqlFailure('WRONG_OBJECT_KIND', [view.name, 'a table', 'It is a view.'], action.at)
-  checkClusterVersion('a default of a view', ddl, WRITTEN_VIEWS_LEVEL)
   const { value: expression, text } = action
   const { id, type } = columnNamed(tableOfView(view).columns, action.column, 'postgres', ofRelation(view))
   const stored = expression && storedDefault({ expression, text }, currentType(type, ddl.definitions), ddl)

@@ -1,7 +1,7 @@
 /** Binding of calls by name: functions, and aggregates where the scope allows them. */
 
 import { must } from '../../lib/assert.ts'
-import { FIXES_18_LEVEL, POSTGRES_LEVEL, RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { uncollated } from '../expression/expression.ts'
@@ -66,7 +66,7 @@ import { nullIfType } from './postgres-comparison.ts'
 import { noteReplicationCall } from './replication-calls.ts'
 import { chooseRoutine, routinesNamed } from './routine-choice.ts'
 import { type Binder, type CallSyntax, MERGE_ACTION } from './scope.ts'
-import { bindJsonAggregate, bindJsonConstructor, isSqlJson, requireNewerSql } from './sql-json.ts'
+import { bindJsonAggregate, bindJsonConstructor, isSqlJson } from './sql-json.ts'
 import { bindJsonQuery } from './sql-json-queries.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
 import { bindArgument } from './whole-row.ts'
@@ -107,7 +107,6 @@ function bindCollationFor(
   const { inputs } = binder.scope
   if (name !== 'pg_collation_for' || args.length !== 1 || inputs.environment.dialect !== 'postgres')
     return null
-  requireNewerSql('COLLATION FOR', inputs, at)
   return collationFor(known?.[0] ?? binder.bind(args[0] as ExpressionSyntax), at)
 }
 
@@ -125,8 +124,7 @@ export function bindAsAttribute(
   const { inputs } = binder.scope
   const syntax = { ...plainCall(name, [row], at), schema: '' }
   const routines = routinesNamed(syntax, inputs)
-  const isBuiltIn =
-    row.kind === 'star' && inputs.environment.clusterVersion >= FIXES_18_LEVEL && TAKES_TABLE_ROW.test(name)
+  const isBuiltIn = row.kind === 'star' && TAKES_TABLE_ROW.test(name)
   if (routines.length === 0) {
     // A stored text would change its meaning as soon as the table got a column of that name.
     if (isBuiltIn && inputs.onRoutine !== undefined)
@@ -147,7 +145,7 @@ function fieldByName(name: string, [row, other]: readonly Expression[]): Express
 
 function asWriteTimestamp(now: Expression, { scope }: Binder): Expression {
   const { clusterVersion } = scope.inputs.environment
-  if (clusterVersion < FIXES_18_LEVEL || now.kind !== 'call') return now
+  if (now.kind !== 'call') return now
   return { ...now, function: clusterVersion < RELEASE_19_LEVEL ? WRITE_TIMESTAMP : WRITE_CLOCK }
 }
 
@@ -205,7 +203,7 @@ export function bindBuiltInCall(
   if (name === 'nullif' && dialect === 'postgres' && bound.length === 2) return bindNullIf(bound, at, inputs)
   // As a cast, date('today') is fixed when a definition is created. int4multirange('{}') is a cast too.
   const isLiteralCast = /^date$|.multirange$/.test(name) && args[0]?.kind === 'literal'
-  const isInput = /^(pg_lsn|hstore)$/.test(name) && bound[0]?.type.kind === 'unknown' && callees[0]?.level
+  const isInput = /^(pg_lsn|hstore)$/.test(name) && bound[0]?.type.kind === 'unknown' && callees.length > 0
   const call =
     (isLiteralCast || isInput ? castByName(name, bound, at, inputs) : null) ??
     callOf(visibleFunctions(inputs, name, schema, dialectOf(bound, inputs)), bound, at, inputs) ??
@@ -234,7 +232,6 @@ function bindMergeAction({ scope }: Binder, at: number): Expression {
 
 function bindSqlJson(binder: Binder, syntax: CallSyntax, known?: readonly Expression[]): Expression {
   const { name, at } = syntax
-  requireNewerSql(name.toUpperCase(), binder.scope.inputs, at)
   if (name.endsWith('agg'))
     return bindJsonAggregate(binder, syntax, (plain) => bindBuiltInCall(binder, plain))
   if (name === 'json_table') throw new SqlFailure('CALL_SYNTAX', ['JSON_TABLE is allowed only in FROM'], at)
@@ -379,7 +376,7 @@ function castByName(
 
 /** P1: equal intervals are one value for DISTINCT. The declared precision tells accumulate.ts so. */
 function withEqualIntervals(arg: Expression, inputs: StatementInputs): Expression {
-  if (arg.type.kind !== 'interval' || inputs.environment.clusterVersion < POSTGRES_LEVEL) return arg
+  if (arg.type.kind !== 'interval') return arg
   return coerce(arg, { kind: 'interval', modifiers: [6] }, 'implicit', -1, inputs)
 }
 
@@ -476,7 +473,7 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
   if (found === null || (name === 'count' && args.length === 0))
     return refuseCall(name, bound, at, scope.inputs)
   checkFunctionVersion(found.callee, scope.inputs.environment.clusterVersion, at)
-  if (name === 'array_agg') checkSubarray(must(bound[0], 'argument'), scope.inputs, at)
+  if (name === 'array_agg') checkSubarray(must(bound[0], 'argument'), at)
   const typed = castArguments(found.signature, bound, name, at, scope.inputs)
   const cast = typed.map((arg, i) => {
     if (i > 0 || !(isDistinct || COMPARING.has(name))) return arg

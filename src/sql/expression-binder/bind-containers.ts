@@ -11,7 +11,7 @@ import { HSTORE_VALUE, HSTORE_WITH_VALUE } from '../functions/postgres/hstore.ts
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { isExpanded } from '../parser/walk.ts'
 import { numberedFields } from '../schema/user-types.ts'
-import { checkDimensionCount, checkShapesAllowed } from '../types/array-shape.ts'
+import { checkDimensionCount } from '../types/array-shape.ts'
 import { arrayOfArrays, otherLowerBound } from '../types/postgres/array-text.ts'
 import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
@@ -59,7 +59,7 @@ export function bindArray(binder: Binder, { items, at }: Of<'array' | 'row'>, el
     item.kind === 'array' && element !== undefined ? bindArray(binder, item, element) : binder.bind(item),
   )
   const isNested = bound.some(({ type }) => type.kind === 'array')
-  for (const item of isNested ? bound : []) checkSubarray(item, inputs, at)
+  for (const item of isNested ? bound : []) checkSubarray(item, at)
   const cast = element !== undefined && isNested ? arrayOf(element) : element
   const args =
     cast === undefined
@@ -77,9 +77,8 @@ export function bindArray(binder: Binder, { items, at }: Of<'array' | 'row'>, el
 }
 
 /** For a value that is put into an array. If it is an array itself, it becomes a subarray. Throws SqlFailure. */
-export function checkSubarray(item: Expression, { environment }: StatementInputs, at: number): void {
+export function checkSubarray(item: Expression, at: number): void {
   if (item.type.kind !== 'array') return
-  checkShapesAllowed(environment, at)
   if (!isSubarray(item.type)) throw arrayOfArrays(at)
   if (lowerBoundOf(item) !== 1) throw otherLowerBound()
 }
@@ -278,7 +277,6 @@ export function bindSubscript(binder: Binder, syntax: Of<'subscript'>): Expressi
   if (type.kind === 'point') return bindCoordinate(binder, operand, syntax)
   if (type.kind !== 'array')
     throw new SqlFailure('CANNOT_SUBSCRIPT', [postgresTypeText(type), 'it does not support subscripting'], at)
-  if (second !== undefined) checkShapesAllowed(binder.scope.inputs.environment, at)
   checkDimensionCount(subscripts.length, at)
   const bound = (index: ExpressionSyntax | null, otherwise: number): Expression =>
     index === null ? integer(otherwise) : arrayIndex(binder, index)

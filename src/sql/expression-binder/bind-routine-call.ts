@@ -1,6 +1,6 @@
 /** Binding of calls of routines (F1): their arguments in the order of the parameters, and their result types. */
 
-import { EXTENDED_TYPES_LEVEL, RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CalledRoutine, Expression } from '../expression/expression.ts'
 import { type ResolvedRoutine, routinesOf } from '../expression/routine-access.ts'
@@ -35,7 +35,6 @@ import { refuseCipher, visibleExtensionOverloads } from './extension-calls.ts'
 import { usesStatementContext } from './hoist.ts'
 import type { StatementInputs } from './inputs.ts'
 import { keepsPadding, withKeptPadding } from './kept-padding.ts'
-import { checkTypeVersion } from './named-type.ts'
 import {
   builtInOverloads,
   chooseRoutine,
@@ -211,10 +210,8 @@ function passArguments(
     collation,
     clusterVersion: keptVersion(definition, inputs),
     stateType: declared.state && underCallCollation(resolve(declared.state), collation),
-    argumentTypes: argumentTypes.map((type) =>
-      underCallCollation(knownToCluster(type, inputs), ofParameters),
-    ),
-    resultType: knownToCluster(resultType, inputs),
+    argumentTypes: argumentTypes.map((type) => underCallCollation(type, ofParameters)),
+    resultType,
     callerAuthors: inputs.authors,
   }
   return { routine, args, at }
@@ -246,18 +243,6 @@ function passedCollation(
 function parameterType(type: SqlType, given: Expression, { aggregate }: RoutineDefinition): SqlType {
   const isArguments = type.kind === 'array' && type.element.kind === 'text' && lowerBoundOf(given) === 0
   return isArguments && aggregate === undefined ? { ...type, variant: 'zero-based' } : type
-}
-
-/** A temporary routine can put its rows into write plans, so they are anonymous until all nodes know row types. */
-function knownToCluster(type: SqlType, inputs: StatementInputs): SqlType {
-  if (inputs.environment.clusterVersion >= EXTENDED_TYPES_LEVEL) return type
-  if (type.kind === 'record')
-    return {
-      kind: 'record',
-      fields: type.fields.map((field) => ({ ...field, type: knownToCluster(field.type, inputs) })),
-    }
-  checkTypeVersion(type, inputs.environment)
-  return type
 }
 
 function resolvedTypes(

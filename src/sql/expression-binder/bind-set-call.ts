@@ -16,7 +16,7 @@ import { withDomainChecks } from './domain-check.ts'
 import { seesExtension } from './extension-calls.ts'
 import { assume, type StatementInputs } from './inputs.ts'
 import { withLocalePattern } from './locale-patterns.ts'
-import { checkTypeVersion, namedType } from './named-type.ts'
+import { namedType } from './named-type.ts'
 import { resolve } from './overloads.ts'
 import { noteReplicationCall } from './replication-calls.ts'
 import type { Binder } from './scope.ts'
@@ -63,7 +63,6 @@ export function bindSetCall(
   const cast = castArguments(signature, bound, name, at, inputs)
   const result = typeWithCollation(resultOf(signature, cast, inputs), cast, inputs)
   const fields = result.kind === 'record' && callee.columns.length > 1 ? result.fields : []
-  for (const { type } of fields) if (type.kind === 'oid') checkTypeVersion(type, inputs.environment)
   const columns = callee.columns.map((column, i, all) => ({
     name: column || name,
     type: fields[i]?.type ?? (i === all.length - 1 ? result : TEXT),

@@ -5,7 +5,6 @@
 
 import { must } from '../../lib/assert.ts'
 import { nearestWord } from '../../lib/suggest.ts'
-import { SPECIAL_VALUES_LEVEL, TRANSACTION_IDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { POSTGRES_SYSTEM_COLUMNS } from '../ddl/names.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -54,7 +53,6 @@ import { namedType } from './named-type.ts'
 import { chargeCopies, chargeNodes } from './plan-size.ts'
 import { isSourceName, qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, SubquerySyntax } from './scope.ts'
-import { requireNewerSql } from './sql-json.ts'
 import { textLength } from './text-length.ts'
 import { unsupportedExpression } from './unsupported.ts'
 import { bindRowIsNull, bindRowName, recordIsNull } from './whole-row.ts'
@@ -308,13 +306,10 @@ class ExpressionBinder implements Binder {
   /** Released queries may use these names otherwise, so a system column is the last meaning of a name. */
   #systemColumn(syntax: Of<'column'>): Expression {
     const { name, at } = syntax
-    const { environment, uses } = this.scope.inputs
     const found = this.scope.systemColumn?.(qualifierOf(this.scope, syntax), name, at) ?? null
-    if (found === null || environment.clusterVersion < TRANSACTION_IDS_LEVEL) {
-      const hint = found === null ? 'use the primary key or _seq' : 'finish the upgrade of the cluster'
-      throw new SqlFailure('NOT_SUPPORTED', [`the system column ${name}`, hint], at)
-    }
-    uses.systemColumns = true
+    if (found === null)
+      throw new SqlFailure('NOT_SUPPORTED', [`the system column ${name}`, 'use the primary key or _seq'], at)
+    this.scope.inputs.uses.systemColumns = true
     return found
   }
 
@@ -427,9 +422,8 @@ class ExpressionBinder implements Binder {
     return bindCall(this, syntax, recordAs)
   }
 
-  #cast({ operand, type, isTry, isUuidInput, at }: Of<'cast'>): Expression {
+  #cast({ operand, type, isTry, at }: Of<'cast'>): Expression {
     const { inputs } = this.scope
-    if (isUuidInput) requireNewerSql('uuid_in()', inputs, at)
     if (type.name === 'text' && !type.isArray) this.#conversion = { operand, type: TEXT }
     const array = operand.kind === 'array' && this.#isPostgres ? namedType(type, inputs) : null
     if (operand.kind === 'array' && array?.kind === 'array' && array.variant === undefined) {
@@ -462,11 +456,7 @@ class ExpressionBinder implements Binder {
       ? readPostgresInterval(text, unit, { intervalStyle, clusterVersion })
       : readInterval(text, unit)
     if (value === null) throw new SqlFailure('INVALID_TEXT', ['INTERVAL', text], at)
-    // Cluster version 17 has this literal, but no type with fields.
-    const hasFields =
-      this.#isPostgres &&
-      FIELD_BITS.has(unit) &&
-      (clusterVersion >= SPECIAL_VALUES_LEVEL || parameters.length > 0)
+    const hasFields = this.#isPostgres && FIELD_BITS.has(unit)
     const type: SqlType = hasFields
       ? namedType({ name: 'interval', fields: unit, parameters, isArray: false, at }, inputs)
       : { kind: 'interval' }

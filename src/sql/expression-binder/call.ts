@@ -2,7 +2,6 @@
 
 import { must } from '../../lib/assert.ts'
 import { nearestWord } from '../../lib/suggest.ts'
-import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
@@ -22,7 +21,7 @@ import {
   functionsNamed,
   windowFunctionsNamed,
 } from '../functions/function-table.ts'
-import { isLaterKind, targetTypes } from '../functions/postgres/resolve.ts'
+import { targetTypes } from '../functions/postgres/resolve.ts'
 import { setFunctions, setFunctionsNamed } from '../functions/set-returning.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { descriptors } from '../types/descriptors.ts'
@@ -51,7 +50,6 @@ import { comparable } from './json-operands.ts'
 import { asPrinted } from './kept-padding.ts'
 import { withLocalePattern } from './locale-patterns.ts'
 import { isMissingOverload } from './missing-functions.ts'
-import { checkTypeVersion } from './named-type.ts'
 import { isExactly, resolve } from './overloads.ts'
 import { comparedOperands } from './postgres-comparison.ts'
 import { asElapsedTime, withZone } from './session-zone.ts'
@@ -219,11 +217,6 @@ export function resultOf(
     args.map(({ type }) => type),
     (argument) => constantOf(args[argument], inputs),
   )
-  // A call can make a value of a type that the statement does not name.
-  if (inputs.environment.clusterVersion < EXTENDED_TYPES_LEVEL) {
-    for (const type of [result, ...args.map((arg) => arg.type)])
-      if (isLaterKind(type.kind) || type.kind === 'oid') checkTypeVersion(type, inputs.environment)
-  }
   // A computed value need not satisfy the domain of its operand.
   const isComputed =
     result.domain !== undefined &&

@@ -6,21 +6,25 @@ import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { TEXT, UNKNOWN } from '../types/sql-type.ts'
 import { bindArray } from './bind-containers.ts'
 import { coerce, resolveUnknown } from './coerce.ts'
-import { isCorrectedClassic, JSON_TYPE, JSONB_TYPE } from './json-operands.ts'
+import { JSON_TYPE, JSONB_TYPE } from './json-operands.ts'
 import type { Binder } from './scope.ts'
 
 type ArraySyntax = Extract<ExpressionSyntax, { readonly kind: 'array' | 'row' }>
 
+function isClassic({ scope }: Binder): boolean {
+  return scope.inputs.environment.dialect === 'classic'
+}
+
 /** Binds ARRAY[…] as a JSON array, and anything else as usual. */
 export function bindAsJson(binder: Binder, syntax: ExpressionSyntax): Expression {
-  if (syntax.kind !== 'array' || !isCorrectedClassic(binder.scope.inputs)) return binder.bind(syntax)
+  if (syntax.kind !== 'array' || !isClassic(binder)) return binder.bind(syntax)
   const args = syntax.items.map((item) => resolveUnknown(bindAsJson(binder, item)))
   return { kind: 'call', type: JSON_TYPE, function: CONTAINER.jsonArray, args, at: syntax.at }
 }
 
 /** Binds ARRAY[…] as a path such as '{a,b}', and anything else as usual. */
 export function bindAsPath(binder: Binder, syntax: ExpressionSyntax): Expression {
-  if (syntax.kind !== 'array' || !isCorrectedClassic(binder.scope.inputs)) return binder.bind(syntax)
+  if (syntax.kind !== 'array' || !isClassic(binder)) return binder.bind(syntax)
   const args = syntax.items.map((item) => coerce(binder.bind(item), TEXT, 'explicit', item.at))
   return { kind: 'call', type: UNKNOWN, function: CONTAINER.jsonPath, args, at: syntax.at }
 }
@@ -34,7 +38,7 @@ export function bindOperands(
   left: ExpressionSyntax,
   right: ExpressionSyntax,
 ): readonly Expression[] {
-  if (!isCorrectedClassic(binder.scope.inputs)) return [binder.bind(left), binder.bind(right)]
+  if (!isClassic(binder)) return [binder.bind(left), binder.bind(right)]
   const like = (other: Expression, syntax: ExpressionSyntax): Expression => {
     if (syntax.kind === 'array' && other.type.kind === 'array')
       return bindArray(binder, syntax as ArraySyntax, other.type.element)

@@ -1,6 +1,5 @@
 /** Type coercion: which types are compatible, and the casts that convert expressions to a common type. */
 
-import { ARRAY_DIMENSIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
@@ -282,8 +281,7 @@ function coerceInPostgres(
     }
     // An element of these types may be written as a JSON array itself.
     const hasDimensions =
-      !['json', 'jsonb', 'vector', 'halfvec'].includes(type.element.kind) &&
-      (inputs?.environment.clusterVersion ?? 0) >= ARRAY_DIMENSIONS_LEVEL
+      !['json', 'jsonb', 'vector', 'halfvec'].includes(type.element.kind) && inputs !== undefined
     const flags = hasDimensions ? [keepsJson, { ...keepsJson, value: true }] : [keepsJson]
     const texts = castTo(expression, { kind: 'array', element: UNKNOWN }, at, CONTAINER.arrayOfJson)
     return coerceInPostgres(

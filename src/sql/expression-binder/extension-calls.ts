@@ -1,12 +1,10 @@
 /** The functions and operators of extensions (F22): which of them a call can mean, and what it then depends on. */
 
-import { REPLICATION_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { NamedFunction, SqlFunction } from '../functions/function.ts'
 import { extensionFunctionsNamed, functionOf, functionsNamed } from '../functions/function-table.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
-import { POSITIONS_BEFORE_UPGRADE } from '../functions/postgres/log-positions.ts'
 import { CIPHER_FUNCTIONS } from '../functions/postgres/pgcrypto.ts'
 import { setFunctionsNamed } from '../functions/set-returning.ts'
 import { EXTENSIONS, type ExtensionName, installedExtension, typesOfExtension } from '../schema/extensions.ts'
@@ -60,8 +58,6 @@ export function visibleFunctions(
 ): readonly SqlFunction[] {
   const builtIn = functionsNamed(name, dialect)
   if (dialect === 'classic') return builtIn
-  const standIn = scope.environment.clusterVersion < REPLICATION_LEVEL && POSITIONS_BEFORE_UPGRADE.get(name)
-  if (standIn) return [standIn]
   const added = visibleExtensionFunctions(scope, name, schema)
   return added.length === 0 ? builtIn : [...builtIn, ...added]
 }

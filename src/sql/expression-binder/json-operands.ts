@@ -1,6 +1,5 @@
 /** JSON operands: how values are prepared for JSON functions, and for being compared, sorted and grouped. */
 
-import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { CollationUse } from '../functions/function.ts'
@@ -17,11 +16,6 @@ import type { StatementInputs } from './inputs.ts'
 
 export const JSON_TYPE: SqlType = { kind: 'json' }
 export const JSONB_TYPE: SqlType = { kind: 'jsonb' }
-
-/** Whether P1's corrections of `classic` apply. Older replicas do not know their functions. */
-export function isCorrectedClassic({ environment }: StatementInputs): boolean {
-  return environment.dialect === 'classic' && environment.clusterVersion >= POSTGRES_LEVEL
-}
 
 /** The expression to compare, sort or group by. Text becomes `collated` if its collation matters for that use. */
 export function comparable(
@@ -47,7 +41,7 @@ export function checkComparable({ type }: Expression, { environment }: Statement
 export function withJsonKeys(expression: Expression, inputs: StatementInputs): Expression {
   const { type } = expression
   if (hasKind(type, 'jsonb')) return { kind: 'call', type, function: CONTAINER.withKeys, args: [expression] }
-  if (type.kind !== 'json' || !isCorrectedClassic(inputs)) return expression
+  if (type.kind !== 'json' || inputs.environment.dialect !== 'classic') return expression
   return { kind: 'call', type: JSONB_TYPE, function: CONTAINER.jsonByValue, args: [expression] }
 }
 

@@ -1,7 +1,6 @@
 /** Type name resolution, in either dialect. */
 
 import { must } from '../../lib/assert.ts'
-import { EXTENDED_TYPES_LEVEL, SPECIAL_VALUES_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Definitions, NamespaceMember } from '../schema/definition.ts'
@@ -11,10 +10,9 @@ import { lookUp } from '../schema/resolver.ts'
 import { definedType, isTypeOwner, type TypeOwner } from '../schema/user-types.ts'
 import { classicType } from '../types/classic-type.ts'
 import { arrayOfArrays } from '../types/postgres/array-text.ts'
-import { builtinOf, postgresTypeText } from '../types/postgres/builtin-types.ts'
-import { fieldsOfType } from '../types/postgres/interval-fields.ts'
+import { builtinOf } from '../types/postgres/builtin-types.ts'
 import { builtinNamed, mayBeHidden, missingType, withParameters } from '../types/postgres/type-names.ts'
-import { elementOf, identityOf, isComposite, type SqlType, withCollation } from '../types/sql-type.ts'
+import { elementOf, isComposite, type SqlType, withCollation } from '../types/sql-type.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 import { writtenCollation } from './collation.ts'
 
@@ -76,17 +74,9 @@ export function isRelationType(syntax: TypeSyntax, scope: TypeScope): boolean {
 
 /** Any type can end up in a definition or a write plan, so every node must know it. Throws SqlFailure. */
 export function checkTypeVersion(type: SqlType, { clusterVersion }: SqlEnvironment, at = -1): void {
-  const element = elementOf(type)
-  if (clusterVersion < SPECIAL_VALUES_LEVEL && fieldsOfType(element) !== '')
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      [`the type ${postgresTypeText(element)}`, 'finish the upgrade of the cluster'],
-      at,
-    )
-  const name = identityOf(element)?.name ?? builtinOf(element)?.name ?? ''
-  if (clusterVersion >= (identityOf(element) ? EXTENDED_TYPES_LEVEL : (builtinOf(element)?.level ?? 0)))
-    return
-  throw new SqlFailure('NOT_SUPPORTED', [`the type ${name}`, 'finish the upgrade of the cluster'], at)
+  const { name = '', level = 0 } = builtinOf(elementOf(type)) ?? {}
+  if (clusterVersion < level)
+    throw new SqlFailure('NOT_SUPPORTED', [`the type ${name}`, 'finish the upgrade of the cluster'], at)
 }
 
 export interface NamedTypeOwner {
@@ -106,8 +96,7 @@ export function lookUpType(
     const member = definitions.tableByOid(syntax.oid) ?? definitions.objectByOid(syntax.oid)
     return member && { member: member as NamedTypeOwner['member'], isArray: false }
   }
-  const hasRowTypes =
-    environment.clusterVersion >= EXTENDED_TYPES_LEVEL && (namespace !== '' || !OWN_TYPES.includes(written))
+  const hasRowTypes = namespace !== '' || !OWN_TYPES.includes(written)
   for (const name of written.startsWith('_') ? [written, written.slice(1)] : [written]) {
     const find = (accepts: (member: NamespaceMember) => boolean, owner = name): NamespaceMember | null =>
       lookUp({ definitions, environment }, { namespace, name: owner, at }, accepts)

@@ -3,10 +3,6 @@
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { aggregatesNamed, functionsNamed } from '../functions/function-table.ts'
-import { moneySet } from '../functions/postgres/money.ts'
-import { networkSet } from '../functions/postgres/networks.ts'
-import { pointSet } from '../functions/postgres/points.ts'
-import { rangeSet } from '../functions/postgres/ranges.ts'
 import {
   bestCandidates,
   type Overload,
@@ -15,7 +11,6 @@ import {
 } from '../functions/postgres/resolve.ts'
 import { variadicForms } from '../functions/postgres/strings.ts'
 import { UUID_FUNCTIONS } from '../functions/postgres/uuids.ts'
-import { xmlSet } from '../functions/postgres/xml.ts'
 import { setFunctionsNamed } from '../functions/set-returning.ts'
 import { installedExtension } from '../schema/extensions.ts'
 import { PG_CATALOG } from '../schema/namespace-names.ts'
@@ -66,9 +61,10 @@ const OWN_NAMES: ReadonlySet<string> = new Set(
 
 /** An earlier release lacked these functions of PostgreSQL, so the routines of its databases take precedence. */
 const LATER_NAMES: ReadonlySet<string> = new Set(
-  [networkSet, moneySet, pointSet, rangeSet, xmlSet]
-    .flatMap(({ functions }) => functions.flatMap(({ names }) => names))
-    .filter((name) => functionsNamed(name, 'postgres').every(({ level }) => level !== undefined)),
+  `cash_words datemultirange daterange inet_merge int4multirange int4range int8multirange int8range isempty ishorizontal
+  isvertical lower_inc lower_inf macaddr8_set7bit multirange network nummultirange numrange point range_merge slope
+  tsmultirange tsrange tstzmultirange tstzrange upper_inc upper_inf xml_is_well_formed xml_is_well_formed_content
+  xml_is_well_formed_document xmlparse xmlserialize`.split(/\s+/),
 )
 
 export function isOwnName(name: string): boolean {

@@ -14,7 +14,7 @@ import {
   SEQ_COLUMN,
   type TableDefinition,
 } from '../schema/definition.ts'
-import { rowIdentityIn } from '../schema/user-types.ts'
+import { rowIdentityOf } from '../schema/user-types.ts'
 import type { TypeIdentity } from '../types/sql-type.ts'
 import type { StatementInputs } from './inputs.ts'
 
@@ -131,7 +131,7 @@ export function tableScope(
       return (columns.get(name, dialect) ?? SYSTEM_COLUMNS.get(name, dialect))?.expression ?? null
     },
     columnNames: () => names,
-    rowType: () => ({ name: table.name, named: rowIdentityIn(inputs.environment, table) }),
+    rowType: () => ({ name: table.name, named: rowIdentityOf(table) }),
     inputs,
     aggregate,
   }

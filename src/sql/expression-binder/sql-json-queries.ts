@@ -33,7 +33,6 @@ import {
   builtInCall,
   checkArgumentCount,
   constantOf,
-  requireNewerSql,
   returnedJsonType,
 } from './sql-json.ts'
 
@@ -146,7 +145,6 @@ function isQueryColumn({ isFormatted, wrapper, quotes }: JsonClauses, { kind }: 
 export function bindJsonTable(binder: Binder, syntax: CallSyntax): SetCall {
   const { name, json = {}, at } = syntax
   const { inputs } = binder.scope
-  requireNewerSql('JSON_TABLE', inputs, at)
   const { document, path, variables } = bindPathInputs(binder, syntax)
   const text = syntax.args[1]?.kind === 'literal' && path.kind === 'value' ? assume(inputs, path.index) : null
   if (typeof text !== 'string')

@@ -1,7 +1,6 @@
 /** Binding of the SQL/JSON constructors and IS JSON (P30). sql-json-queries.ts binds the query functions. */
 
 import { must } from '../../lib/assert.ts'
-import { NEWER_SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { notSupported, SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
@@ -27,16 +26,6 @@ const PLAIN_FORMS = /^json_(?:array|arrayagg|exists|query|scalar|serialize|value
 /** Whether a call that no routine has taken is one of SQL/JSON. */
 export function isSqlJson({ name, args, json }: CallSyntax): boolean {
   return json !== undefined || PLAIN_FORMS.test(name) || (name === 'json_object' && args.length === 0)
-}
-
-/** A node of an earlier release could not read it in a view or a forwarded statement. */
-export function requireNewerSql(
-  what: string,
-  { environment }: Pick<StatementInputs, 'environment'>,
-  at: number,
-): void {
-  if (environment.clusterVersion < NEWER_SQL_LEVEL)
-    throw notSupported(what, 'finish the upgrade of the cluster', at)
 }
 
 export function checkArgumentCount({ name, args, json, at }: CallSyntax, count: number): void {

@@ -235,7 +235,7 @@ export interface NamedFunction {
   /** The name and its aliases. */
   readonly names: readonly string[]
   readonly signatures: readonly FunctionSignature[]
-  /** The cluster version below which calls are refused. Only the functions of version 17 have none. */
+  /** The cluster version below which calls are refused. The functions of the previous release have none. */
   readonly level?: number
   /** F22: its names exist only in the schema of this extension. */
   readonly extension?: ExtensionName

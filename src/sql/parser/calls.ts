@@ -181,7 +181,7 @@ function uuidInput([cast, other]: readonly ExpressionSyntax[]): ExpressionSyntax
   if (cast?.kind !== 'cast' || cast.type.name !== 'cstring' || cast.type.isArray || other !== undefined)
     return null
   const text = { ...cast, type: { ...cast.type, name: 'text' } }
-  return { ...cast, operand: text, type: { ...cast.type, name: 'uuid' }, isUuidInput: true }
+  return { ...cast, operand: text, type: { ...cast.type, name: 'uuid' } }
 }
 
 /** TREAT and the constructors of SQL/XML have keywords between their arguments, so they would not reach the binder. */

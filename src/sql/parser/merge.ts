@@ -48,12 +48,11 @@ function parseClause(reader: TokenReader): MergeClauseSyntax {
   reader.expect('when')
   const isNegated = reader.take('not')
   reader.expect('matched')
-  const namesSide = isNegated && reader.take('by')
-  const lacksSource = namesSide && reader.expectOne(['source', 'target']) === 'source'
+  const lacksSource = isNegated && reader.take('by') && reader.expectOne(['source', 'target']) === 'source'
   const isMatched = !isNegated || lacksSource
   const condition = reader.take('and') ? reader.expression() : null
   reader.expect('then')
-  return { isMatched, lacksSource, namesSide, condition, action: parseAction(reader, isMatched), at }
+  return { isMatched, lacksSource, condition, action: parseAction(reader, isMatched), at }
 }
 
 function parseAction(reader: TokenReader, isMatched: boolean): MergeAction | null {

@@ -120,8 +120,6 @@ export type ExpressionSyntax = Positioned &
         readonly operand: ExpressionSyntax
         readonly type: TypeSyntax
         readonly isTry: boolean
-        /** It was written as a call of uuid_in(), which earlier releases lack. */
-        readonly isUuidInput?: true
       }
     | { readonly kind: 'collate'; readonly operand: ExpressionSyntax; readonly collation: QualifiedName }
     /** INTERVAL '1 hour', INTERVAL '1' HOUR, INTERVAL 5 DAY. `unit` is '' if the string contains the unit. */
@@ -518,8 +516,6 @@ export interface MergeClauseSyntax extends Positioned {
   /** It applies to a row of the target. With `lacksSource`, it is WHEN NOT MATCHED BY SOURCE. */
   readonly isMatched: boolean
   readonly lacksSource: boolean
-  /** It has BY SOURCE or BY TARGET, which earlier releases cannot parse. */
-  readonly namesSide: boolean
   readonly condition: ExpressionSyntax | null
   /** Null for DO NOTHING. */
   readonly action: MergeAction | null

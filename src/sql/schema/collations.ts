@@ -1,6 +1,5 @@
 /** The collations of a database (D16, D18): its default, the predefined ones, and those of CREATE COLLATION. */
 
-import { COLLATIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { type LocaleSettings, orderName } from '../collation/orders.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -115,19 +114,15 @@ export function isByteCollation(name: string): boolean {
 }
 
 /** `classic` always compares bytes. */
-export function hasCollations({ dialect, clusterVersion }: SqlEnvironment): boolean {
-  return dialect === 'postgres' && clusterVersion >= COLLATIONS_LEVEL
+export function hasCollations({ dialect }: SqlEnvironment): boolean {
+  return dialect === 'postgres'
 }
 
 /** What COLLATE names, or null if the clause has no effect. Throws SqlFailure. */
 export function collationNamed(scope: CollationScope, name: QualifiedName): CollationEntry | null {
   if (!hasCollations(scope.environment)) {
     if (isByteCollation(name.name)) return null
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      [`COLLATE "${name.name}"`, 'finish the upgrade of the cluster'],
-      name.at,
-    )
+    throw new SqlFailure('NOT_SUPPORTED', [`COLLATE "${name.name}"`, 'use the postgres dialect'], name.at)
   }
   const found = lookUpCollation(scope, name)
   if (found !== undefined) return found

@@ -1,11 +1,6 @@
 /** The table of extensions (F22). A database installs an extension in one of its schemas, which then has its names. */
 
-import {
-  EXTENDED_TYPES_LEVEL,
-  HSTORE_LEVEL,
-  RELEASE_19_LEVEL,
-  VECTORS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { descriptors } from '../types/descriptors.ts'
 import { type BuiltinType, extensionTypes, typeOfOid } from '../types/postgres/builtin-types.ts'
 import { elementOf, type SqlType } from '../types/sql-type.ts'
@@ -23,29 +18,25 @@ interface AvailableExtension {
 interface StoredExtension extends AvailableExtension {
   /** What a definition depends on if it uses the extension. It is the same in every database, and must never change. */
   readonly oid: number
+  /** The cluster version that adds it, or 0 if every supported version has it. */
   readonly level: number
 }
 
-function stored(
-  oid: number,
-  version: string,
-  comment: string,
-  level = EXTENDED_TYPES_LEVEL,
-): StoredExtension {
+function stored(oid: number, version: string, comment: string, level = 0): StoredExtension {
   return { oid, version, comment, level }
 }
 
 /** The descriptors say which types an extension adds. The first has the name and the OID of the extension. */
 export const EXTENSIONS = {
-  vector: stored(8000, '0.8.1', 'vector data type and distances', VECTORS_LEVEL),
+  vector: stored(8000, '0.8.1', 'vector data type and distances'),
   citext: stored(8002, '1.6', 'data type for case-insensitive character strings'),
   btree_gin: stored(8004, '1.3', 'support for indexing common datatypes in GIN'),
   btree_gist: stored(8006, '1.7', 'support for indexing common datatypes in GiST'),
   pg_trgm: stored(8008, '1.6', 'text similarity measurement and index searching based on trigrams'),
   pgcrypto: stored(8010, '1.3', 'cryptographic functions'),
   unaccent: stored(8012, '1.1', 'text search dictionary that removes accents'),
-  hstore: stored(8014, '1.8', 'data type for storing sets of (key, value) pairs', HSTORE_LEVEL),
-  ltree: stored(8016, '1.2', 'data type for hierarchical tree-like structures', HSTORE_LEVEL),
+  hstore: stored(8014, '1.8', 'data type for storing sets of (key, value) pairs'),
+  ltree: stored(8016, '1.2', 'data type for hierarchical tree-like structures'),
   'uuid-ossp': stored(8018, '1.1', 'generate universally unique identifiers (UUIDs)', RELEASE_19_LEVEL),
 } satisfies Record<string, StoredExtension>
 

@@ -1,6 +1,5 @@
 /** Name resolution (P2, P3): finds the namespace, table, view, sequence, type or index that a name refers to. */
 
-import { IMPLICIT_PUBLIC_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
@@ -53,9 +52,7 @@ export function lookUpQualifier(resolution: NameResolution, schema: string): Nam
   const found = lookUpNamespace(resolution, schema)
   const { definitions, environment } = resolution
   if (found !== null || environment.dialect !== 'classic' || environment.hasIfExists) return found
-  const isImplicit =
-    environment.clusterVersion >= IMPLICIT_PUBLIC_LEVEL && standsForDefault(definitions, schema)
-  return isImplicit ? definitions.namespace(DEFAULT_NAMESPACE) : null
+  return standsForDefault(definitions, schema) ? definitions.namespace(DEFAULT_NAMESPACE) : null
 }
 
 function namesOwnTemporary({ environment: { dialect, temporary } }: NameResolution, schema: string): boolean {

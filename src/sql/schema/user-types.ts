@@ -1,7 +1,3 @@
-/** User-defined types (F10): the types that enums, composite types, domains, tables and views have in a schema. */
-
-import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
-import type { SqlEnvironment } from '../environment.ts'
 import { declaredOid, typeOfOid } from '../types/postgres/builtin-types.ts'
 import {
   declaredCollation,
@@ -55,12 +51,9 @@ export function typeIdentity(member: TypeOwner): TypeIdentity {
   return { oid, arrayOid: owner + ROW_ARRAY_OFFSET, owner, name, ...(parent && { parent }) }
 }
 
-/** A whole row can be part of a write plan, so it is anonymous until every node knows row types. */
-export function rowIdentityIn(
-  { clusterVersion }: SqlEnvironment,
-  relation: TableDefinition | ViewDefinition,
-): TypeIdentity | undefined {
-  return clusterVersion >= EXTENDED_TYPES_LEVEL && isTypeOwner(relation) ? typeIdentity(relation) : undefined
+/** Undefined if the relation's rows are anonymous records. */
+export function rowIdentityOf(relation: TableDefinition | ViewDefinition): TypeIdentity | undefined {
+  return isTypeOwner(relation) ? typeIdentity(relation) : undefined
 }
 
 /** What defines the type or array type with this OID. */

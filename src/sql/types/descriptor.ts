@@ -26,7 +26,7 @@ export interface CatalogType {
   /** The letter of typcategory. */
   readonly category: string
   readonly variant?: TypeVariant
-  /** The cluster version that adds it, if that is later than the dialect's. */
+  /** The cluster version that adds it, if that is later than 17. A user's type may already have its name. */
   readonly level?: number
 }
 

@@ -4,7 +4,6 @@
  */
 
 import { must } from '../../lib/assert.ts'
-import { POLICY_PLANS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { BoundChange, BoundWrite } from '../binder/bound-write.ts'
 import { indexOf, renumbered } from '../binder/column-numbers.ts'
 import type { StatementBinding } from '../binder/statement.ts'
@@ -16,8 +15,7 @@ import type { PolicyCheck } from '../write-format/write-plan.ts'
 
 /** For a statement that uses a table under policies. */
 export function policiesFitReplicas(write: BoundWrite, statement: StatementBinding): boolean {
-  const { dialect, clusterVersion } = statement.context.inputs.environment
-  if (clusterVersion < POLICY_PLANS_LEVEL || dialect !== 'postgres') return false
+  if (statement.dialect !== 'postgres') return false
   const { checks } = write
   if (checks === undefined || statement.subqueries.length > 0) return false
   if (write.verb === 'insert' && (write.source.kind !== 'values' || write.conflict?.update)) return false

@@ -1,6 +1,5 @@
 /** Write planning (Q1): converts a bound INSERT, UPDATE or DELETE to a write plan, or says why it cannot (P11). */
 
-import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { statementEnvironment } from '../binder/bind-query.ts'
 import type { BoundAssignment, BoundChange, BoundConflict, BoundInsert } from '../binder/bound-write.ts'
@@ -97,10 +96,7 @@ function writePlanOf(
     ...item,
     expression: renumbered(item.expression, indexOf),
   }))
-  // Below that version, the gateway still computes the results that it can.
-  const canReturn =
-    inputs.environment.clusterVersion < TRANSACTIONS_LEVEL ||
-    returning.every(({ expression }) => fitsResultQuery(expression))
+  const canReturn = returning.every(({ expression }) => fitsResultQuery(expression))
   if (!canReturn || !fitsReplicas(parts)) return 'gateway functions'
   const { verb, table } = write
   return {

@@ -7,7 +7,7 @@ import type { QualifiedName } from '../../../sql/names/object-name.ts'
 import type { PlProgram, PlType } from '../../../sql/plpgsql/syntax.ts'
 import { isTable, type NamespaceMember } from '../../../sql/schema/definition.ts'
 import { lookUpRelation } from '../../../sql/schema/resolver.ts'
-import { definedType, rowIdentityIn } from '../../../sql/schema/user-types.ts'
+import { definedType, rowIdentityOf } from '../../../sql/schema/user-types.ts'
 import { missingType } from '../../../sql/types/postgres/type-names.ts'
 import type { RowType, SqlType } from '../../../sql/types/sql-type.ts'
 import { declaredCollation, withCollation } from '../../../sql/types/sql-type.ts'
@@ -61,13 +61,13 @@ function typeInRelation(name: QualifiedName, column: string | null, bindings: Bi
 }
 
 function rowTypeNamed(name: QualifiedName, bindings: Bindings): RowType | null {
-  const { definitions, environment } = bindings
+  const { definitions } = bindings
   const member = lookUpRelation(bindings, name) ?? lookUpType(name, bindings)?.member
   if (member?.kind === 'composite') return definedType(member, definitions) as RowType
   if (member === undefined || !(isTable(member) || member.kind === 'view') || isHidden(member, bindings))
     return null
   const row = definedType(member, definitions) as RowType
-  return rowIdentityIn(environment, member) === undefined ? { kind: 'record', fields: row.fields } : row
+  return rowIdentityOf(member) === undefined ? { kind: 'record', fields: row.fields } : row
 }
 
 /** Q12: the name of a hidden table must fail like an unknown one. */

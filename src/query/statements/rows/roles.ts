@@ -1,6 +1,5 @@
 /** The rows of the statement table for roles, owners and grants (F24). Their runners authorize them. */
 
-import { OBJECT_KEYS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { Name } from '../../../sql/parser/query-syntax.ts'
 import type { GrantAction, RoleName, RoleOptions } from '../../../sql/parser/role-syntax.ts'
 import type { SyntaxOf } from '../../call.ts'
@@ -12,7 +11,7 @@ import { setDefault } from '../../roles/settings.ts'
 import { BY_NAME } from '../audit-notes.ts'
 import type { StatementRows } from '../spec.ts'
 
-const ROLE = { role: ['dba', 'role operations'], changes: 'schema', keyLevel: OBJECT_KEYS_LEVEL } as const
+const ROLE = { role: ['dba', 'role operations'], changes: 'schema' } as const
 const BY_GRANTS = { ...ROLE, role: ['dba', 'granting privileges'], byGrants: 'anywhere' } as const
 const OWNED = { ...ROLE, byGrants: 'in database' } as const
 

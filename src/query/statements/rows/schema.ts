@@ -1,6 +1,5 @@
 /** The rows of the statement table for the statements that change or show the schema. */
 
-import { OBJECT_KEYS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { QualifiedName } from '../../../sql/names/object-name.ts'
 import type { Name } from '../../../sql/parser/query-syntax.ts'
 import { maskOf } from '../../../sql/privileges/securable.ts'
@@ -45,7 +44,6 @@ import {
 type TablePart = { readonly table: QualifiedName; readonly name: Name }
 
 const GRANTABLE = { changes: 'schema', byGrants: 'in database' } as const
-const OBJECT = { ...GRANTABLE, keyLevel: OBJECT_KEYS_LEVEL } as const
 
 /** Triggers and policies are parts of their table. */
 const TABLE_PART = {
@@ -67,13 +65,13 @@ const NAMESPACE = {
   role: ['dba', 'namespace operations'],
   audit: { ...BY_NAME, of: 'schema' },
 } as const
-const NEW_OBJECT = { ...OBJECT, audit: { ...BY_NAME, of: 'new object' } } as const
+const NEW_OBJECT = { ...GRANTABLE, audit: { ...BY_NAME, of: 'new object' } } as const
 const DROP_OBJECTS = {
-  ...OBJECT,
+  ...GRANTABLE,
   audit: { targets: ({ names }: SyntaxOf<'drop type' | 'drop domain' | 'drop sequence'>) => names },
   run: dropObjects,
 }
-const PUBLICATION = { ...OBJECT, role: ['dba', 'changing publications'], audit: BY_NAME } as const
+const PUBLICATION = { ...GRANTABLE, role: ['dba', 'changing publications'], audit: BY_NAME } as const
 const TOPIC = { changes: 'schema', audit: { ...BY_NAME, of: 'topic' } } as const
 
 const PARTITION: Omit<StatementSpec<'attach partition' | 'detach partition'>, 'run'> = {
@@ -246,7 +244,7 @@ export const SCHEMA_ROWS = {
     run: mayBeTemporary(({ name }) => name, createSequence),
   },
   'alter sequence': {
-    ...OBJECT,
+    ...GRANTABLE,
     role: ['service', 'alter sequences'],
     audit: BY_NAME,
     uses: alterSequenceUses,
@@ -259,18 +257,23 @@ export const SCHEMA_ROWS = {
     run: mayBeTemporary(({ name }) => name, createType),
   },
   // It changes every table that uses the type, whatever its access level.
-  'alter type': { ...OBJECT, role: ['dba', 'ALTER TYPE'], audit: BY_NAME, run: alterType },
+  'alter type': { ...GRANTABLE, role: ['dba', 'ALTER TYPE'], audit: BY_NAME, run: alterType },
   'drop type': { ...DROP_OBJECTS, role: ['dba', 'DROP TYPE'] },
   'create domain': {
     ...NEW_OBJECT,
     role: ['service', 'create domains'],
     run: mayBeTemporary(({ name }) => name, createDomain),
   },
-  'alter domain': { ...OBJECT, role: ['dba', 'ALTER DOMAIN'], audit: BY_NAME, run: alterDomain },
+  'alter domain': { ...GRANTABLE, role: ['dba', 'ALTER DOMAIN'], audit: BY_NAME, run: alterDomain },
   'drop domain': { ...DROP_OBJECTS, role: ['dba', 'DROP DOMAIN'] },
   'create extension': { ...NEW_OBJECT, role: 'none', run: createExtension },
-  'alter extension': { ...OBJECT, role: ['dba', 'ALTER EXTENSION'], audit: BY_NAME, run: alterExtension },
-  'drop extension': { ...OBJECT, role: 'none', audit: { targets: ({ names }) => names }, run: dropExtension },
+  'alter extension': { ...GRANTABLE, role: ['dba', 'ALTER EXTENSION'], audit: BY_NAME, run: alterExtension },
+  'drop extension': {
+    ...GRANTABLE,
+    role: 'none',
+    audit: { targets: ({ names }) => names },
+    run: dropExtension,
+  },
 
   'create search config': {
     ...NEW_OBJECT,
@@ -280,14 +283,14 @@ export const SCHEMA_ROWS = {
   },
   // It changes what the indexes and generated columns of all tables compute.
   'alter search config': {
-    ...OBJECT,
+    ...GRANTABLE,
     role: ['dba', 'ALTER TEXT SEARCH CONFIGURATION'],
     tag: 'ALTER TEXT SEARCH CONFIGURATION',
     audit: BY_NAME,
     run: alterSearchConfig,
   },
   'drop search config': {
-    ...OBJECT,
+    ...GRANTABLE,
     role: ['dba', 'DROP TEXT SEARCH CONFIGURATION'],
     tag: 'DROP TEXT SEARCH CONFIGURATION',
     audit: { targets: ({ names }) => names },
@@ -296,7 +299,7 @@ export const SCHEMA_ROWS = {
 
   'create collation': { ...NEW_OBJECT, role: ['service', 'create collations'], run: createCollation },
   'drop collation': {
-    ...OBJECT,
+    ...GRANTABLE,
     role: ['dba', 'DROP COLLATION'],
     audit: { targets: ({ names }) => names },
     run: dropCollation,
@@ -314,7 +317,7 @@ export const SCHEMA_ROWS = {
     run: createRoutine,
   },
   'alter routine': {
-    ...OBJECT,
+    ...GRANTABLE,
     role: ['service', 'alter functions'],
     tag: ({ word }) => `ALTER ${word.toUpperCase()}`,
     audit: { targets: ({ target }) => [target.name], of: 'routine', details: ({ change }) => change.kind },
@@ -322,7 +325,7 @@ export const SCHEMA_ROWS = {
     run: alterRoutine,
   },
   'drop routine': {
-    ...OBJECT,
+    ...GRANTABLE,
     // Any account may drop a routine that does not exist.
     role: ({ ifExists }) => (ifExists ? 'none' : ['service', 'drop functions']),
     tag: ({ word }) => `DROP ${word.toUpperCase()}`,

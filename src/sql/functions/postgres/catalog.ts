@@ -1,6 +1,5 @@
 /** PostgreSQL's catalog functions, and the casts between names and reg types. They run on the gateway node (P5). */
 
-import { REPLICATION_LEVEL, SYSTEM_FUNCTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { isServedAs } from '../../../protocol/postgres-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import {
@@ -21,7 +20,7 @@ import { isHiddenFromProbes } from '../../types/postgres/missing-types.ts'
 import { readPostgresText } from '../../types/postgres/text-form.ts'
 import type { SqlType, TypeVariant } from '../../types/sql-type.ts'
 import type { Decimal, Integer, Value } from '../../types/value.ts'
-import { afterUpgrade, declaredType, define, type SqlFunction, signature, strict } from '../function.ts'
+import { declaredType, define, type SqlFunction, signature, strict } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
 import { defineSet } from '../set-function.ts'
 import { defaultAcl, explodedAcl } from './acl-items.ts'
@@ -286,13 +285,11 @@ export const catalogSet: FunctionSet = {
     catalogFunction<[number]>(1965, 'pg_relation_is_publishable', 'regclass -> boolean', (lookup, [oid]) =>
       lookup.isPublishable(oid),
     ),
-    afterUpgrade(REPLICATION_LEVEL)(
-      catalogFunction<[number]>(
-        6070,
-        'pg_get_replica_identity_index',
-        'regclass -> regclass',
-        (lookup, [oid]) => lookup.identityIndex(oid),
-      ),
+    catalogFunction<[number]>(
+      6070,
+      'pg_get_replica_identity_index',
+      'regclass -> regclass',
+      (lookup, [oid]) => lookup.identityIndex(oid),
     ),
     // Clients ask for this, although there are no statistics objects.
     absent(1966, 'pg_get_statisticsobjdef_columns', 'oid -> text'),
@@ -405,7 +402,7 @@ export const catalogSet: FunctionSet = {
         (lookup, args) => lookup.isColumnUpdatable(...args),
       ),
       catalogFunction(5910, 'pg_opfamily_is_visible', 'oid -> boolean', () => true),
-    ].map(afterUpgrade(SYSTEM_FUNCTIONS_LEVEL)),
+    ],
   ],
   setFunctions: [
     keywordList,
@@ -417,7 +414,7 @@ export const catalogSet: FunctionSet = {
         ([oid]: [number], _call, _spend, context) => [lookupOf(context).sequenceData(oid)],
         { columns: SEQUENCE_FIELDS.map(({ name }) => name) },
       ),
-    ].map(afterUpgrade(SYSTEM_FUNCTIONS_LEVEL)),
+    ],
     defineSet(
       'aclexplode',
       [signature('text[] -> record', () => ({ kind: 'record', fields: ACL_FIELDS }))],

@@ -2,7 +2,6 @@
 
 import { must } from '../../../lib/assert.ts'
 import { type ByteString, utf8Of } from '../../../lib/bytes.ts'
-import { HSTORE_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { gatewayOf } from '../../expression/gateway-state.ts'
 import { checkFlat, mapList, subscriptFailure, withShape } from '../../types/array-shape.ts'
@@ -14,7 +13,6 @@ import { postgresText } from '../../types/postgres/text-form.ts'
 import type { Value } from '../../types/value.ts'
 import { checkLength } from '../characters.ts'
 import {
-  afterUpgrade,
   type CompileCall,
   define,
   nonStrict,
@@ -240,12 +238,12 @@ function listing(name: string, columns: readonly string[], parts: readonly (0 | 
   function* rows([store]: readonly [Hstore]): Generator<Value[]> {
     for (const pair of store.pairs()) yield parts.map((at) => decoded(pair[at]))
   }
-  return { ...defineSet(name, 'hstore -> text', rows, { columns }), extension: 'hstore', level: HSTORE_LEVEL }
+  return { ...defineSet(name, 'hstore -> text', rows, { columns }), extension: 'hstore' }
 }
 
 export const hstoreSet: FunctionSet = {
   title: 'hstore',
-  functions: ofExtension('hstore', functions.map(afterUpgrade(HSTORE_LEVEL))),
+  functions: ofExtension('hstore', functions),
   hides: [],
   setFunctions: [
     listing('each', ['key', 'value'], [0, 1]),

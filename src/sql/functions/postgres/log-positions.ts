@@ -1,13 +1,12 @@
 /** Functions and operators of pg_lsn, and the current position of the replication log (D2). */
 
-import { REPLICATION_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { notSupported, SqlFailure } from '../../errors/failure.ts'
 import { waiting } from '../../expression/suspension.ts'
 import { lsnOf, lsnPosition } from '../../types/kinds/lsn.ts'
 import { finiteNumeric, roundNumeric } from '../../types/numeric.ts'
 import { exactSum, negatedNumeric, wholeNumeric } from '../../types/numeric-arithmetic.ts'
 import type { Decimal, Integer, Value } from '../../types/value.ts'
-import { afterUpgrade, type CompileCall, define, type SqlFunction, strict } from '../function.ts'
+import { type CompileCall, define, type SqlFunction, strict } from '../function.ts'
 import type { FunctionSet } from './function-set.ts'
 
 /** A position is readable only once it is durable, so the three are the same. */
@@ -53,37 +52,10 @@ function currentPosition(name: string): CompileCall {
     })
 }
 
-const unknownPosition: CompileCall = () => () => {
-  throw notSupported('a WAL position (pg_lsn)', 'finish the upgrade of the cluster')
-}
-
-/**
- * Monitoring tools call these for each slot or standby. Until the upgrade there are none, and no write plan may
- * have the type pg_lsn, so these overloads stand in, as in the previous release.
- */
-export const POSITIONS_BEFORE_UPGRADE: ReadonlyMap<string, SqlFunction> = new Map([
-  standIn(3410, 'pg_current_wal_lsn', '-> text', unknownPosition),
-  standIn(3411, 'pg_lsn', 'any -> text', unknownPosition),
-  standIn(3412, 'pg_last_wal_receive_lsn', '-> text', () => () => null),
-  standIn(3413, 'pg_wal_lsn_diff', 'any any -> numeric', unknownPosition),
-  standIn(6010, 'pg_last_wal_replay_lsn', '-> text', () => () => null),
-])
-
-function standIn(
-  number: number,
-  name: string,
-  signature: string,
-  compile: CompileCall,
-): [string, SqlFunction] {
-  const stability = compile === unknownPosition ? 'never' : 'statement'
-  return [name, define(number, name, signature, compile, { isSpecialForm: true, isFrozen: false, stability })]
-}
-
 export const logPositionSet: FunctionSet = {
   title: 'Log positions',
   hides: [],
   functions: [
-    ...POSITIONS_BEFORE_UPGRADE.values(),
     ...[
       arithmetic(6100, '-', 'pg_lsn pg_lsn -> numeric', distance),
       arithmetic(6101, 'pg_wal_lsn_diff', 'pg_lsn pg_lsn -> numeric', distance),
@@ -107,6 +79,6 @@ export const logPositionSet: FunctionSet = {
           waits: true,
         }),
       ),
-    ].map(afterUpgrade(REPLICATION_LEVEL)),
+    ],
   ],
 }

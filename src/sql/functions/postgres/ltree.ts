@@ -3,7 +3,6 @@
  * product of the lengths of its operands, which is charged first.
  */
 
-import { HSTORE_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementContext } from '../../expression/expression.ts'
@@ -20,7 +19,7 @@ import {
 } from '../../types/kinds/ltree.ts'
 import { isList, type Value } from '../../types/value.ts'
 import { lowerCase } from '../case-mapping.ts'
-import { afterUpgrade, define, ofExtension, type SqlFunction, strict, strictInContext } from '../function.ts'
+import { define, ofExtension, type SqlFunction, strict, strictInContext } from '../function.ts'
 import { rememberingLast } from '../last-result.ts'
 import type { FunctionSet } from './function-set.ts'
 
@@ -296,6 +295,6 @@ const functions = [
 
 export const ltreeSet: FunctionSet = {
   title: 'ltree',
-  functions: ofExtension('ltree', functions.map(afterUpgrade(HSTORE_LEVEL))),
+  functions: ofExtension('ltree', functions),
   hides: [],
 }

@@ -1,6 +1,5 @@
 /** Operators and functions of money. */
 
-import { SCALAR_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { roundHalfEven } from '../../types/double.ts'
 import {
@@ -12,7 +11,7 @@ import {
 } from '../../types/integer.ts'
 import { magnitude } from '../../types/numeric.ts'
 import type { Integer, Value } from '../../types/value.ts'
-import { afterUpgrade, define, type SqlFunction, strict } from '../function.ts'
+import { define, type SqlFunction, strict } from '../function.ts'
 import { quotient } from './floats.ts'
 import type { FunctionSet } from './function-set.ts'
 
@@ -83,5 +82,5 @@ export const moneySet: FunctionSet = {
     ),
     operator(8026, '/', 'money money -> double', (a, b) => quotient(Number(a), Number(b))),
     define(8029, 'cash_words', 'money -> text', strict(amountWords), { steps: { call: 10_000 } }),
-  ].map(afterUpgrade(SCALAR_TYPES_LEVEL)),
+  ],
 }

@@ -1,9 +1,8 @@
 /** Operators and functions of cidr and of MAC addresses. A cidr also takes those of inet (addresses.ts). */
 
-import { SCALAR_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { hostText, type InetParts, networkOf } from '../../types/inet.ts'
-import { afterUpgrade, define, type SqlFunction, strict } from '../function.ts'
+import { define, type SqlFunction, strict } from '../function.ts'
 import { address, withPrefix } from './addresses.ts'
 import type { FunctionSet } from './function-set.ts'
 
@@ -61,5 +60,5 @@ export const networkSet: FunctionSet = {
     bytewise(8012, '|', 2, (a, b) => a | b),
     bytewise(8013, 'trunc', 1, (a, _b, at) => (at < 3 ? a : 0)),
     bytewise(8014, 'macaddr8_set7bit', 1, (a, _b, at) => (at === 0 ? a | 2 : a), ['macaddr8']),
-  ].map(afterUpgrade(SCALAR_TYPES_LEVEL)),
+  ],
 }

@@ -1,11 +1,10 @@
 /** Small functions of PostgreSQL 16 to 18 (P30). A routine with one of their names takes precedence. */
 
-import { NEWER_SQL_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { StatementContext } from '../../expression/expression.ts'
 import { integerOf } from '../../types/integer.ts'
 import type { Integer, Value } from '../../types/value.ts'
 import { pseudoRandomBytes } from '../context-functions.ts'
-import { afterUpgrade, define, type SqlFunction, strict, strictInContext } from '../function.ts'
+import { define, type SqlFunction, strict, strictInContext } from '../function.ts'
 import type { FunctionSet } from './function-set.ts'
 import { invalidArgument } from './json-values.ts'
 import { GREGORIAN_OFFSET } from './uuids.ts'
@@ -52,6 +51,6 @@ export const newerSet: FunctionSet = {
     inBase(5124, 'to_bin', 2, 64),
     inBase(5125, 'to_oct', 8, 32),
     inBase(5126, 'to_oct', 8, 64),
-  ].map(afterUpgrade(NEWER_SQL_LEVEL)),
+  ],
   hides: [],
 }

@@ -1,7 +1,6 @@
 /** Aggregates whose results or types differ in the `postgres` dialect: sums, means, extremes and variances. */
 
 import { must } from '../../../lib/assert.ts'
-import { SCALAR_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { shapeOfList, withShape } from '../../types/array-shape.ts'
 import { descriptors } from '../../types/descriptors.ts'
@@ -23,7 +22,7 @@ import type { Decimal, Integer, Value } from '../../types/value.ts'
 import type { Aggregate, AggregateFunction, Collector } from '../aggregate.ts'
 import { aggregateFunctions, defineAggregate } from '../aggregates.ts'
 import { Extreme, Folded, Mean, SumOfDoubles, SumOfIntegers, SumOfIntervals } from '../collectors.ts'
-import { afterUpgrade, type ResultTypeRule, signature } from '../function.ts'
+import { type ResultTypeRule, signature } from '../function.ts'
 import {
   checkFraction,
   continuousIntervalPercentile,
@@ -249,9 +248,7 @@ export const numberAggregates: readonly AggregateFunction[] = [
     interval -> interval`,
     sumOf,
   ),
-  afterUpgrade(SCALAR_TYPES_LEVEL)(
-    defineAggregate('sum', 'money -> money', () => () => new Folded<Integer>(addIntegers)),
-  ),
+  defineAggregate('sum', 'money -> money', () => () => new Folded<Integer>(addIntegers)),
   defineAggregate('avg,mean', `${NUMBERS}, interval -> interval`, meanOf),
   ...percentiles,
   ...aggregateFunctions

@@ -1,9 +1,8 @@
 /** Operators and functions of points. */
 
-import { SCALAR_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { type Coordinates, coordinatesOf, pointOf } from '../../types/kinds/point.ts'
-import { afterUpgrade, define, nonStrict, type SqlFunction, strict } from '../function.ts'
+import { define, nonStrict, type SqlFunction, strict } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
 import { squareRoot } from '../mathematics.ts'
 import { checked, quotient } from './floats.ts'
@@ -105,5 +104,5 @@ export const pointSet: FunctionSet = {
     ofPair(8054, '|>>,>^', 'boolean', ([, a], [, b]) => a > b + TOLERANCE),
     ofPair(8055, '?|,isvertical', 'boolean', ([a], [b]) => isNear(a, b)),
     ofPair(8056, '?-,ishorizontal', 'boolean', ([, a], [, b]) => isNear(a, b)),
-  ].map(afterUpgrade(SCALAR_TYPES_LEVEL)),
+  ],
 }

@@ -1,7 +1,6 @@
 /** Constructors, operators, functions and aggregates of ranges and multiranges (F44). */
 
 import { must } from '../../../lib/assert.ts'
-import { RANGE_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { shapeOfList } from '../../types/array-shape.ts'
 import {
@@ -22,7 +21,7 @@ import { commonParts, partsContain, partsOverlap, partsWithout } from '../../typ
 import { type BoundValue, RANGE_SUBTYPES, type RangeSubtype } from '../../types/ranges/subtypes.ts'
 import type { Value } from '../../types/value.ts'
 import type { AggregateFunction, Collector } from '../aggregate.ts'
-import { afterUpgrade, define, nonStrict, type SqlFunction, signature, strict } from '../function.ts'
+import { define, nonStrict, type SqlFunction, signature, strict } from '../function.ts'
 import { defineSet, type SetRows } from '../set-function.ts'
 import type { FunctionSet } from './function-set.ts'
 
@@ -145,9 +144,7 @@ export const variadicMultiranges = subtypes.map((subtype, at) => {
   const { range, multirange } = subtype
   const evaluate = strict((ranges: readonly Value[]) => multirangeOf(subtype, ranges))
   const traits = { ...SORTING, isSpecialForm: true }
-  return afterUpgrade(RANGE_TYPES_LEVEL)(
-    define(7260 + at, multirange.kind, `${range.kind}[] -> ${multirange.kind}`, evaluate, traits),
-  )
+  return define(7260 + at, multirange.kind, `${range.kind}[] -> ${multirange.kind}`, evaluate, traits)
 })
 
 /** It merges whenever its parts have doubled, so that it holds little more than its result. */
@@ -195,7 +192,6 @@ function aggregate(name: string, signatures: readonly string[], start: () => Col
   return {
     names: [name],
     signatures: signatures.map((text) => signature(text)),
-    level: RANGE_TYPES_LEVEL,
     takesNulls: false,
     dependsOnOrder: false,
     isOrderedSet: false,
@@ -260,7 +256,7 @@ export const rangeSet: FunctionSet = {
     ),
     ...constructors,
     ...variadicMultiranges,
-  ].map(afterUpgrade(RANGE_TYPES_LEVEL)),
+  ],
   aggregates: [
     aggregate(
       'range_agg',
@@ -273,5 +269,5 @@ export const rangeSet: FunctionSet = {
       () => new RangeIntersection(),
     ),
   ],
-  setFunctions: [afterUpgrade(RANGE_TYPES_LEVEL)(defineSet('unnest', 'anymultirange -> anyrange', rangesOf))],
+  setFunctions: [defineSet('unnest', 'anymultirange -> anyrange', rangesOf)],
 }

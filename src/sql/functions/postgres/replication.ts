@@ -1,19 +1,11 @@
 /** The functions of replication slots and of logical messages (D5). They run only on the gateway node. */
 
-import { REPLICATION_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { notSupported, SqlFailure } from '../../errors/failure.ts'
 import type { ReplicationAccess, SlotChanges } from '../../expression/replication-access.ts'
 import { type Pauses, Suspension, type Waiter, waiting } from '../../expression/suspension.ts'
 import { lsnOf, lsnPosition } from '../../types/kinds/lsn.ts'
 import type { Integer, Value } from '../../types/value.ts'
-import {
-  afterUpgrade,
-  declaredType,
-  define,
-  type FunctionSignature,
-  type SqlFunction,
-  signature,
-} from '../function.ts'
+import { declaredType, define, type FunctionSignature, type SqlFunction, signature } from '../function.ts'
 import { defineSet, type SetFunction, type SetRows } from '../set-function.ts'
 import type { FunctionSet } from './function-set.ts'
 
@@ -149,12 +141,12 @@ const functions = [
     'boolean text text [boolean] -> pg_lsn, boolean text bytes [boolean] -> pg_lsn',
     emitMessage,
   ),
-].map(afterUpgrade(REPLICATION_LEVEL))
+]
 
 const setFunctions = [
   changesFunction('pg_logical_slot_peek_binary_changes', false),
   changesFunction('pg_logical_slot_get_binary_changes', true),
-].map(afterUpgrade(REPLICATION_LEVEL))
+]
 
 export const replicationSet: FunctionSet = {
   title: 'Logical replication',

@@ -1,6 +1,5 @@
 /** Functions of the `postgres` dialect that read or change the session. They run only on the gateway node (P5). */
 
-import { SYSTEM_FUNCTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { serverVersion } from '../../../protocol/postgres-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementContext } from '../../expression/expression.ts'
@@ -14,15 +13,7 @@ import {
 } from '../../schema/resolver.ts'
 import { ownTemporary, PG_TEMP } from '../../schema/temporary.ts'
 import type { Value } from '../../types/value.ts'
-import {
-  afterUpgrade,
-  declaredType,
-  define,
-  type SqlFunction,
-  type Stability,
-  signature,
-  strict,
-} from '../function.ts'
+import { declaredType, define, type SqlFunction, type Stability, signature, strict } from '../function.ts'
 import { defineSet, type SetFunction } from '../set-function.ts'
 import type { FunctionSet } from './function-set.ts'
 
@@ -164,9 +155,7 @@ export const sessionSet: FunctionSet = {
       'statement',
       ({ control }) => control.statement.triggers.depth,
     ),
-    afterUpgrade(SYSTEM_FUNCTIONS_LEVEL)(
-      onGateway(5600, 'current_query', '-> text', 'statement', ({ control }) => control.statement.clientText),
-    ),
+    onGateway(5600, 'current_query', '-> text', 'statement', ({ control }) => control.statement.clientText),
     onGateway(1908, 'pg_sleep', 'double -> void', 'never', sleep),
     // Every node accepts writes.
     define(

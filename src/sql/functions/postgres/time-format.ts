@@ -1,7 +1,6 @@
 /** Formatting functions of the `postgres` dialect: to_char, to_date, to_timestamp and to_number. */
 
 import { dateOf } from '../../../lib/calendar.ts'
-import { FIXES_17_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { Evaluate } from '../../expression/expression.ts'
 import { infinityOf } from '../../types/non-finite.ts'
@@ -136,12 +135,10 @@ const toRoundedTimestamp = strict((text: string, template: string, zone: string)
 const ROUNDING = /FF[1-5]/i
 const ESCAPED_QUOTE = /\\"/
 
-/** Calls whose template may match `affected` go to the function `number`, once all replicas have it. */
+/** Calls whose template may match `affected` go to the function `number`. Stored calls keep `released`. */
 function corrected(released: SqlFunction, number: number, affected: RegExp): SqlFunction {
-  const bindsAs: FunctionChoice = (template, clusterVersion) =>
-    clusterVersion >= FIXES_17_LEVEL && (template === null || affected.test(template))
-      ? number
-      : released.number
+  const bindsAs: FunctionChoice = (template) =>
+    template === null || affected.test(template) ? number : released.number
   return { ...released, bindsAs }
 }
 

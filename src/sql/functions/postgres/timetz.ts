@@ -1,13 +1,12 @@
 /** Operators and functions of timetz. */
 
-import { SCALAR_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { fitTimetz, timetzAt, timetzOf, timetzOfInstant, timetzParts } from '../../types/kinds/timetz.ts'
 import { secondsOf } from '../../types/postgres/time-values.ts'
 import { sessionZone, type TimeZone, zoneNamed } from '../../types/postgres/time-zone.ts'
 import type { PlainType } from '../../types/sql-type.ts'
 import { SECOND } from '../../types/times.ts'
 import type { Integer, Interval } from '../../types/value.ts'
-import { afterUpgrade, type CompileCall, define, nonStrict, strict, strictInContext } from '../function.ts'
+import { type CompileCall, define, nonStrict, strict, strictInContext } from '../function.ts'
 import type { FunctionSet } from './function-set.ts'
 import { addTime, addToClock, overlaps, periods, withInterval } from './time-arithmetic.ts'
 import { datePart, extract } from './time-fields.ts'
@@ -73,5 +72,5 @@ export const timetzSet: FunctionSet = {
     define(8070, 'extract', 'text timetz -> numeric', extract, SLOW),
     define(8071, 'date_part', 'text timetz -> double', datePart, SLOW),
     define(8072, 'overlaps', periods('timetz'), overlapping, SLOW),
-  ].map(afterUpgrade(SCALAR_TYPES_LEVEL)),
+  ],
 }

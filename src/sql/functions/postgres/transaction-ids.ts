@@ -1,19 +1,11 @@
 /** Functions of transaction ids and snapshots (D21). Each has an older twin, which uses bigint in place of xid8. */
 
-import { TRANSACTION_IDS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementContext } from '../../expression/expression.ts'
 import type { TransactionAccess } from '../../expression/lock-access.ts'
 import { snapshotParts, snapshotText, xidOf } from '../../types/kinds/transaction-ids.ts'
 import type { Integer, Value } from '../../types/value.ts'
-import {
-  afterUpgrade,
-  define,
-  type SqlFunction,
-  type Stability,
-  strict,
-  strictInContext,
-} from '../function.ts'
+import { define, type SqlFunction, type Stability, strict, strictInContext } from '../function.ts'
 import { defineSet } from '../set-function.ts'
 import type { FunctionSet } from './function-set.ts'
 
@@ -118,9 +110,7 @@ export const transactionIdSet: FunctionSet = {
         PARSES,
       ),
     ]),
-  ]
-    .map(afterUpgrade(TRANSACTION_IDS_LEVEL))
-    .concat(EXPORTS_SNAPSHOT),
+  ].concat(EXPORTS_SNAPSHOT),
   setFunctions: TWINS.map(({ prefix, id }) =>
     defineSet(
       `${prefix}_snapshot_xip`,
@@ -130,5 +120,5 @@ export const transactionIdSet: FunctionSet = {
         return snapshotParts(snapshot).running.map((running) => [running])
       },
     ),
-  ).map(afterUpgrade(TRANSACTION_IDS_LEVEL)),
+  ),
 }

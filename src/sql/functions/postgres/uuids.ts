@@ -1,11 +1,10 @@
 /** The functions of uuid-ossp (RFC 4122), other than uuid_generate_v4(). They need no CREATE EXTENSION. */
 
 import { md5Hex, sha1Hex } from '../../../lib/digests.ts'
-import { UUID_FUNCTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { StatementContext } from '../../expression/expression.ts'
 import { writeUuid } from '../../types/int128-codec.ts'
 import { pseudoRandomBytes, uuidOf } from '../context-functions.ts'
-import { afterUpgrade, define, type SqlFunction, strict, strictInContext } from '../function.ts'
+import { define, type SqlFunction, strict, strictInContext } from '../function.ts'
 import type { FunctionSet } from './function-set.ts'
 
 /** The intervals of 100 ns from the start of the Gregorian calendar to 1970. */
@@ -55,7 +54,7 @@ export const uuidSet: FunctionSet = {
     }),
     nameBased(3906, 3, md5Hex),
     nameBased(3907, 5, sha1Hex),
-  ].map(afterUpgrade(UUID_FUNCTIONS_LEVEL)),
+  ],
   hides: [],
 }
 

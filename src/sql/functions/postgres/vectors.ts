@@ -3,7 +3,6 @@
  * depends on its compiler and CPU. Replicas must agree (Q2), so these add in double precision and round the sum.
  */
 
-import { HALFVEC_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import {
   checkDeclaredLength,
@@ -24,7 +23,6 @@ import {
 } from '../distance-estimates.ts'
 import { dot } from '../embeddings.ts'
 import {
-  afterUpgrade,
   type CompileCall,
   define,
   type FunctionSteps,
@@ -244,9 +242,7 @@ export const vectorSet: FunctionSet = {
   functions: [
     ...DISTANCES,
     ...functionsOf('vector', 2308, 'vector_norm', { call: 1_000, character: 5 }),
-    ...[...HALF_DISTANCES, ...functionsOf('halfvec', 2338, 'l2_norm', { call: 2_000, character: 10 })].map(
-      afterUpgrade(HALFVEC_LEVEL),
-    ),
+    ...[...HALF_DISTANCES, ...functionsOf('halfvec', 2338, 'l2_norm', { call: 2_000, character: 10 })],
   ],
-  aggregates: [...aggregatesOf('vector'), ...aggregatesOf('halfvec').map(afterUpgrade(HALFVEC_LEVEL))],
+  aggregates: [...aggregatesOf('vector'), ...aggregatesOf('halfvec')],
 }

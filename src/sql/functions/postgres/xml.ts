@@ -1,6 +1,5 @@
 /** Functions of xml. XMLPARSE and XMLSERIALIZE get the keyword DOCUMENT or CONTENT as their first argument. */
 
-import { SCALAR_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { checkedXml } from '../../types/kinds/xml.ts'
 import type { Value } from '../../types/value.ts'
@@ -8,7 +7,7 @@ import { declarationText, splitDeclaration, type XmlDeclaration, xmlProblem } fr
 import type { Collector } from '../aggregate.ts'
 import { defineAggregate } from '../aggregates.ts'
 import { JoinedText, plainText } from '../collectors.ts'
-import { afterUpgrade, type CompileCall, define, strict } from '../function.ts'
+import { type CompileCall, define, strict } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
 import type { FunctionSet } from './function-set.ts'
 
@@ -54,12 +53,12 @@ const TEST = 'text -> boolean'
 export const xmlSet: FunctionSet = {
   title: 'XML',
   hides: [],
-  aggregates: [afterUpgrade(SCALAR_TYPES_LEVEL)(joined)],
+  aggregates: [joined],
   functions: [
     define(FUNCTION.xmlParse, 'xmlparse', 'text text -> xml', parse, CHECKING),
     define(FUNCTION.xmlSerialize, 'xmlserialize', 'text xml -> text', serialize, CHECKING),
     define(FUNCTION.isDocument, 'is document', 'xml -> boolean', isWellFormed(true), CHECKING),
     define(8083, 'xml_is_well_formed,xml_is_well_formed_content', TEST, isWellFormed(false), CHECKING),
     define(8084, 'xml_is_well_formed_document', TEST, isWellFormed(true), CHECKING),
-  ].map(afterUpgrade(SCALAR_TYPES_LEVEL)),
+  ],
 }

@@ -1,6 +1,5 @@
 /** The descriptors of bit and varbit. */
 
-import { EXTENDED_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { BIT_STRING_TAG, BitString, bitsOf, readBits } from '../bit-string.ts'
@@ -68,7 +67,7 @@ const CASTS = { varbit: 'implicit', int: 'explicit', bigint: 'explicit' } as con
 export const bit: TypeDescriptor<BitString> = {
   ...COMMON,
   number: 33,
-  catalog: [{ name: 'bit', oid: 1560, arrayOid: 1561, category: 'V', level: EXTENDED_TYPES_LEVEL }],
+  catalog: [{ name: 'bit', oid: 1560, arrayOid: 1561, category: 'V' }],
   castsTo: CASTS,
   castsFrom: CASTS,
   fit(bits, type, isExplicit) {
@@ -89,7 +88,6 @@ export const varbit: TypeDescriptor<BitString> = {
       oid: 1562,
       arrayOid: 1563,
       category: 'V',
-      level: EXTENDED_TYPES_LEVEL,
     },
   ],
   isPreferred: true,

@@ -2,7 +2,6 @@
 
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
 import { utf8Of } from '../../../lib/bytes.ts'
-import { EXTENDED_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { lowerCase } from '../../functions/case-mapping.ts'
 import { detachedText } from '../../functions/characters.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
@@ -57,7 +56,7 @@ export class Citext implements ObjectValue {
 
 export const citext: TypeDescriptor<Citext> = {
   number: 30,
-  catalog: [{ name: 'citext', oid: 8002, arrayOid: 8003, category: 'S', level: EXTENDED_TYPES_LEVEL }],
+  catalog: [{ name: 'citext', oid: 8002, arrayOid: 8003, category: 'S' }],
   extension: 'citext',
   row: 'tagged',
   key: 'object',

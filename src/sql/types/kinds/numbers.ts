@@ -1,6 +1,5 @@
 /** Descriptors of the numbers, booleans and OIDs. */
 
-import { EXTENDED_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { decimalText } from '../decimal.ts'
 import type { CatalogType, TypeDescriptor } from '../descriptor.ts'
@@ -165,11 +164,11 @@ export const oid: TypeDescriptor<number | string, PlainType> = {
   catalog: [
     { name: 'oid', oid: 26, arrayOid: 1028, length: 4, category: 'N' },
     regType('regproc', 24, 1008),
-    { ...regType('regprocedure', 2202, 2207), level: EXTENDED_TYPES_LEVEL },
+    regType('regprocedure', 2202, 2207),
     regType('regclass', 2205, 2210),
     regType('regtype', 2206, 2211),
-    { ...regType('regconfig', 3734, 3735), level: EXTENDED_TYPES_LEVEL },
-    { ...regType('regdictionary', 3769, 3770), level: EXTENDED_TYPES_LEVEL },
+    regType('regconfig', 3734, 3735),
+    regType('regdictionary', 3769, 3770),
     regType('regnamespace', 4089, 4090),
     regType('regrole', 4096, 4097),
   ],

@@ -1,6 +1,6 @@
 /** Descriptors of character strings, byte strings and JSON. */
 
-import { EXTENDED_TYPES_LEVEL, REFCURSOR_LEVEL } from '../../../protocol/cluster-versions.ts'
+import { REFCURSOR_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
@@ -54,7 +54,6 @@ export const text: TypeDescriptor<string, PlainType> = {
       oid: 4072,
       arrayOid: 4073,
       category: 'U',
-      level: EXTENDED_TYPES_LEVEL,
     },
     {
       name: 'refcursor',

@@ -1,6 +1,5 @@
 /** The descriptors of tsvector and tsquery. */
 
-import { EXTENDED_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
 import { readBinaryTsQuery, readBinaryTsVector, tsVectorBinary } from '../text-search/binary-forms.ts'
 import { readTsQuery, readTsVector } from '../text-search/text-input.ts'
@@ -20,7 +19,7 @@ const COMMON = {
 export const tsvector: TypeDescriptor<TsVector> = {
   ...COMMON,
   number: 31,
-  catalog: [{ name: 'tsvector', oid: 3614, arrayOid: 3643, category: 'U', level: EXTENDED_TYPES_LEVEL }],
+  catalog: [{ name: 'tsvector', oid: 3614, arrayOid: 3643, category: 'U' }],
   object: { tag: TSVECTOR_TAG, read: (reader) => new TsVector(Buffer.from(reader.bytes())) },
   readText: readTsVector,
   binary: tsVectorBinary,
@@ -30,7 +29,7 @@ export const tsvector: TypeDescriptor<TsVector> = {
 export const tsquery: TypeDescriptor<TsQuery> = {
   ...COMMON,
   number: 32,
-  catalog: [{ name: 'tsquery', oid: 3615, arrayOid: 3645, category: 'U', level: EXTENDED_TYPES_LEVEL }],
+  catalog: [{ name: 'tsquery', oid: 3615, arrayOid: 3645, category: 'U' }],
   storage: 'p',
   object: { tag: TSQUERY_TAG, read: (reader) => new TsQuery(Buffer.from(reader.bytes())) },
   readText: (text) => readTsQuery(text),

@@ -1,6 +1,5 @@
 /** Type name resolution in the `postgres` dialect. */
 
-import { EXTENDED_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { descriptors } from '../descriptors.ts'
 import { elementOf, type PlainType, type SqlType } from '../sql-type.ts'
@@ -72,7 +71,7 @@ export function builtinNamed(syntax: TypeSyntax): SqlType | null {
 
 /** F47: whether a user's type can hide this built-in one, because cluster version 17 lacked it. */
 export function mayBeHidden(type: SqlType): boolean {
-  return (builtinOf(elementOf(type))?.level ?? 0) > EXTENDED_TYPES_LEVEL
+  return builtinOf(elementOf(type))?.level !== undefined
 }
 
 /** Adds the modifiers that `syntax` gives to the type which it names. */

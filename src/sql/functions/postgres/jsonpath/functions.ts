@@ -1,6 +1,5 @@
 /** The functions and operators of SQL/JSON paths. */
 
-import { EXTENDED_TYPES_LEVEL } from '../../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../../errors/failure.ts'
 import { type JsonObject, parseTree } from '../../../types/json-tree.ts'
 import { type Jsonb, nestedJsonb } from '../../../types/jsonb.ts'
@@ -67,11 +66,11 @@ function definePath(
     )
     return answer(evaluator, isOperator || values[3] === true)
   }
-  const bindsAs: FunctionChoice = (text, clusterVersion, argumentCount) => {
+  const bindsAs: FunctionChoice = (text, _clusterVersion, argumentCount) => {
     const path = tryJsonPath(text)
     if (path === null) return number + 1
     if (ofAccessors !== undefined && argumentCount === 2 && accessorsOf(path) !== null) return ofAccessors
-    return clusterVersion >= EXTENDED_TYPES_LEVEL && !parseJsonPath(path).needsGateway ? number : number + 1
+    return parseJsonPath(path).needsGateway ? number + 1 : number
   }
   const signature = `${isOperator ? 'jsonb jsonpath' : PARAMETERS} -> ${result}`
   return [

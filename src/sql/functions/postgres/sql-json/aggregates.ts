@@ -4,11 +4,10 @@
  */
 
 import { must } from '../../../../lib/assert.ts'
-import { NEWER_SQL_LEVEL } from '../../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../../errors/failure.ts'
 import type { Value } from '../../../types/value.ts'
 import type { AggregateFunction, Collector } from '../../aggregate.ts'
-import { afterUpgrade, signature } from '../../function.ts'
+import { signature } from '../../function.ts'
 import { jsonAggregates } from '../json-builders.ts'
 import { type JsonKind, JsonWriter, jsonValue, typeAt } from '../json-values.ts'
 
@@ -99,4 +98,3 @@ export const filteredJsonAggregates: readonly AggregateFunction[] = (['json', 'j
   )
   .filter(({ kind, isObject, isStrict, isUnique }) => (isUnique ? isObject : isStrict || kind === undefined))
   .map(aggregateOf)
-  .map(afterUpgrade(NEWER_SQL_LEVEL))
