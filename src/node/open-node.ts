@@ -57,7 +57,7 @@ function openPeers(
         onControlLost: (peer) => {
           for (const group of node?.groups.all ?? []) group.onControlLost(peer)
         },
-        onRefusedByPeer: (reason) => node?.group.onRefusedByPeer(reason),
+        onDialRefused: (reason, byPeer) => node?.group.onDialRefused(reason, byPeer),
         onRefused: (remote, reason) => {
           // With a fixed list of addresses, a refusal means that the list is wrong.
           const isUsual = settings.discovery != null && isExpectedRefusal(reason)

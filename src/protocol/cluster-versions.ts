@@ -242,5 +242,11 @@ export const COLLATIONS_LEVEL = 18
 /** The cells and entries of vector indexes (D32). */
 export const TRAINED_INDEXES_LEVEL = 18
 
+/**
+ * The minimum cluster version, which is that of the previous release. A binary that supports less is refused at the
+ * handshake, and a group serves nothing until it has applied this version. So only what reads old data meets a lower one.
+ */
+export const MINIMUM_LEVEL = 18
+
 /** 19: everything in this release that an older node would execute differently. CHANGELOG.md says what users gain. */
 export const RELEASE_19_LEVEL = 19

@@ -1,5 +1,5 @@
 /**
- * QueryService: the entry point for SQL requests and connections. It waits until the cluster version supports SQL,
+ * QueryService: the entry point for SQL requests and connections. It waits for the minimum cluster version,
  * parses the request, and runs its statements here or on a node that serves their shard (M26).
  */
 
@@ -8,12 +8,7 @@ import { errorOf } from '../api/command-error.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import { failedRequest, type SqlExecutor, type SqlRequest, type SqlRunResult } from '../api/sql.ts'
 import type { ConnectDone, SqlConnectionOptions } from '../api/sql-connection.ts'
-import {
-  POSTGRES_LEVEL,
-  REPLICATION_LEVEL,
-  SQL_LEVEL,
-  TRANSACTIONS_LEVEL,
-} from '../protocol/cluster-versions.ts'
+import { MINIMUM_LEVEL } from '../protocol/cluster-versions.ts'
 import { missingCompanions } from '../sql/ddl/companions.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { Pauses } from '../sql/expression/pauses.ts'
@@ -43,7 +38,7 @@ import { RequestBackend } from './request/request-backend.ts'
 import { isRepeatable, RequestRun } from './request/request-run.ts'
 import { drive, rethrow, wait } from './runtime/driver.ts'
 import { COUNTED_BYTES, syntaxBytesOf } from './runtime/kept-values.ts'
-import { type FailedStep, outcomeOfThrown, refusal } from './runtime/outcome.ts'
+import { type FailedStep, outcomeOfThrown } from './runtime/outcome.ts'
 import type { QueryMemory } from './runtime/query-memory.ts'
 import { reportOf } from './runtime/reports.ts'
 import { ResultType } from './runtime/result-type.ts'
@@ -59,8 +54,6 @@ import { type StatementServices, statementServices } from './statements/services
 import { specOf } from './statements/table.ts'
 import { readBarrier } from './waits.ts'
 
-/** How long a request waits for a newly bootstrapped or upgraded cluster to support SQL. */
-const VERSION_WAIT_MS = 1_000
 const POLL_MS = 20
 
 export class QueryService implements SqlExecutor {
@@ -154,13 +147,13 @@ export class QueryService implements SqlExecutor {
     const { backends, clock, group } = this.#host
     const { state } = group
     const { database, principal, settings, isReplication } = client
+    if (this.#isBelowMinimum) yield* readBarrier(group, executeOptionsOf(client))
     const hasItsDatabase = (): boolean => hasDatabase(state.tables.definitions, database)
     // A denial is final only after a read barrier, and so is an unknown role in the startup packet.
     const needsGrants =
       !roleMayEnter(roleOf(principal), state.tables.definitions, canonicalDatabase(database)) ||
       settings.has('role')
-    if (state.engineLevel < POSTGRES_LEVEL || !hasItsDatabase() || needsGrants || isReplication)
-      yield* this.#catchUp(isReplication ? REPLICATION_LEVEL : POSTGRES_LEVEL, executeOptionsOf(client))
+    if (!hasItsDatabase() || needsGrants || isReplication) yield* readBarrier(group, executeOptionsOf(client))
     // A DROP DATABASE that has counted the sessions must not miss this one, which waits for its outcome instead.
     for (let isKnown = backends.databaseState(database) === 'open'; !isKnown && !client.session.closed;) {
       if (backends.databaseState(database) === 'closed') yield* wait((done) => clock.setTimer(POLL_MS, done))
@@ -177,15 +170,12 @@ export class QueryService implements SqlExecutor {
     return new ConnectionSession(this.#connections, client)
   }
 
-  /** R7: this node may lag. After the barrier, the cluster version that all members support follows shortly. */
-  *#catchUp(level: number, options: ExecuteOptions): Pauses {
-    const { clock, group } = this.#host
-    yield* readBarrier(group, options)
-    const untilMs = clock.monotonicMs() + VERSION_WAIT_MS
-    while (group.state.engineLevel < level) {
-      if (clock.monotonicMs() >= untilMs) throw refusal('UPGRADING')
-      yield* wait((done) => clock.setTimer(POLL_MS, done))
-    }
+  /**
+   * Statements are planned against the local schema before they send any command, so they must wait here. No barrier
+   * passes below the minimum version (R7), not even a stale one.
+   */
+  get #isBelowMinimum(): boolean {
+    return this.#host.group.state.engineLevel < MINIMUM_LEVEL
   }
 
   /** A request that has come through a tunnel has a `reply`, and is not forwarded again. */
@@ -193,9 +183,9 @@ export class QueryService implements SqlExecutor {
     const host = this.#host
     const { transaction } = request
     try {
-      if (host.group.state.engineLevel < levelOf(request)) yield* this.#catchUp(levelOf(request), options)
       // F27: a transaction keeps the stored settings that it begins with, and this node may lag.
-      else if (transaction?.isNew && request.dialect === 'postgres') yield* readBarrier(host.group, options)
+      if (this.#isBelowMinimum || (transaction?.isNew && request.dialect === 'postgres'))
+        yield* readBarrier(host.group, options)
     } catch (thrown) {
       return refused(request, outcomeOfThrown(host, thrown))
     }
@@ -288,11 +278,6 @@ export class QueryService implements SqlExecutor {
     memory.take(syntaxBytesOf(length), 'The request')
     return memory
   }
-}
-
-function levelOf({ dialect, transaction }: SqlRequest): number {
-  if (transaction !== undefined) return TRANSACTIONS_LEVEL
-  return dialect === 'postgres' ? POSTGRES_LEVEL : SQL_LEVEL
 }
 
 function refused({ batch }: SqlRequest, { error, statement = -1 }: FailedStep): SqlRunResult {

@@ -109,17 +109,15 @@ test('R22: a follower commits when it has both the announcement and its own sync
   assert.deepEqual([sent.map(({ kind }) => kind), script.node(2).applyTo], [['appendResponse'], 2])
 })
 
-test('R22: an announcement replaces the commit notification, unless a follower may not understand it', () => {
-  for (const isUnderstood of [true, false]) {
-    const script = withSyncedEntry()
-    script.core(1).announceSync(isUnderstood)
-    script.ready(1)
-    script.deliver()
-    script.sync(2, 3)
-    script.sync(2, 3)
-    script.deliver()
-    assert.deepEqual([script.core(1).commitIndex, script.core(1).commitBroadcastDue], [2, !isUnderstood])
-  }
+test('R22: an announcement replaces the commit notification', () => {
+  const script = withSyncedEntry()
+  script.core(1).announceSync()
+  script.ready(1)
+  script.deliver()
+  script.sync(2, 3)
+  script.sync(2, 3)
+  script.deliver()
+  assert.deepEqual([script.core(1).commitIndex, script.core(1).commitBroadcastDue], [2, false])
 })
 
 test('R22: an announcement does not outlast its term', () => {

@@ -307,12 +307,9 @@ export class RaftCore {
     return this.#state.isConfirmedBy(peer, term) ? this.#state.readIndex : null
   }
 
-  /**
-   * R22, on the leader of three voters: lets each follower commit what both have synced. Reads then wait for that.
-   * Unless `isUnderstood`, a follower may be of an older version, so it is also sent the commit index later.
-   */
-  announceSync(isUnderstood = true): void {
-    if (this.#state.isLeader) announceSync(this.#state, isUnderstood)
+  /** R22, on the leader of three voters: lets each follower commit what both have synced. Reads then wait for that. */
+  announceSync(): void {
+    if (this.#state.isLeader) announceSync(this.#state)
   }
 
   /** Transfers leadership to `target`, giving up after one election timeout. Proposals are refused meanwhile. */

@@ -69,7 +69,7 @@ export interface Heartbeat extends Envelope {
   readonly commitIndex: Index
   /** The position of the newest ReadIndex round that began before this was sent (R3). */
   readonly position: number
-  /** The heartbeat only announces the commit index and needs no response. Older versions respond anyway. */
+  /** The heartbeat only announces the commit index and needs no response. */
   readonly isNews: boolean
   /** R22: the leader's log is durable up to here, so whatever the receiver has synced of it is committed. */
   readonly syncedIndex?: Index

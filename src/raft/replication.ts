@@ -194,14 +194,14 @@ export function broadcastCommitIndex(state: CoreState, only: readonly PeerId[] |
 }
 
 /** R22: see RaftCore.announceSync(). If an announcement is lost, the next heartbeat has the commit index. */
-export function announceSync(state: CoreState, isUnderstood: boolean): void {
+export function announceSync(state: CoreState): void {
   const syncedIndex = state.announceableIndex
   if (syncedIndex <= state.readIndex) return
   for (const progress of state.tracker.others) {
     if (!state.tracker.isQuorumWith(progress.peer) || !maySendTo(state, progress)) continue
     state.announcedIndex = syncedIndex
     state.outbox.send({ ...heartbeatFor(state, progress, true), syncedIndex })
-    if (isUnderstood) noteCommitSent(progress, Math.min(syncedIndex, progress.next - 1))
+    noteCommitSent(progress, Math.min(syncedIndex, progress.next - 1))
   }
 }
 

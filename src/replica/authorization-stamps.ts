@@ -5,7 +5,6 @@ import type { Account } from '../engine/accounts/account.ts'
 import { ACCOUNT_CHANGED } from '../engine/accounts/auth-stamp-check.ts'
 import { copyToKeep } from '../lib/bytes.ts'
 import { encodeAuthStamp } from '../protocol/auth-stamp.ts'
-import { ACCOUNTS_LEVEL } from '../protocol/cluster-versions.ts'
 import { type Command, encodeCommand } from '../protocol/commands.ts'
 
 const NO_AUDIT_NOTE = Buffer.alloc(0)
@@ -16,10 +15,9 @@ const plainStamps = new WeakMap<Account, Buffer>()
 export function encodeWrite(
   { spec, database, args }: Command,
   { principal, note = NO_AUDIT_NOTE }: ExecuteOptions,
-  engineLevel: number,
 ): Buffer {
   const { account } = principal
-  const isStamped = account !== null || (note.length > 0 && engineLevel >= ACCOUNTS_LEVEL)
+  const isStamped = account !== null || note.length > 0
   return encodeCommand(spec.code, database, args, isStamped ? stampOf(account, note) : undefined)
 }
 

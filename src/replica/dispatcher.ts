@@ -50,8 +50,7 @@ export class Dispatcher {
     meta: MetaReplica | null,
     removal: RemovalGuard,
   ) {
-    this.hold =
-      meta === null ? null : new CatalogHold(meta.sharding, options.engine.sharding, removal, options.clock)
+    this.hold = meta === null ? null : new CatalogHold(meta.sharding, options.engine, removal, options.clock)
     this.#deliveries = meta === null ? null : new DeliveryWait(meta.sharding, options.engine, options.clock)
     this.#removal = removal
     this.#supervisor = supervisor
@@ -114,7 +113,7 @@ export class Dispatcher {
       options.session.shard === undefined || command.spec.code === publish.code ? this.#deliveries : null
     const write: PendingWrite = {
       session,
-      encoded: encodeWrite(command, options, this.#options.engine.engineLevel),
+      encoded: encodeWrite(command, options),
       deadlineMs,
       awaitsOutcome: options.awaitsOutcome === true,
       done: reportingAccountChange(options.principal, deliveries?.delaying(done) ?? done),

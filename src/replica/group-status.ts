@@ -3,6 +3,7 @@
 import type { CacheStatus } from '../api/cache-status.ts'
 import type { GroupStatus, HealthCheck } from '../api/execute.ts'
 import type { Engine } from '../engine/types.ts'
+import { MINIMUM_LEVEL } from '../protocol/cluster-versions.ts'
 import type { PeerId } from '../protocol/members.ts'
 import type { GroupOptions } from './replica-options.ts'
 import { shardList } from './shards/shard-list.ts'
@@ -18,7 +19,8 @@ export function groupStatus(options: GroupOptions, { replica, preferredLeader }:
   const { tableBytes, memtableBytes } = store.status()
   const firstIndex = log.group(group).firstIndex()
   const lagMs = lag.ms(clock.monotonicMs())
-  const hasCatalog = replica.order === null || (engine.sharding.version > 0 && !replica.order.isStalled)
+  const hasCatalog =
+    replica.order === null || (engine.engineLevel >= MINIMUM_LEVEL && !replica.order.isStalled)
   return {
     id: group,
     role: configuration.isLearner(self.peerId) ? 'learner' : core.role,

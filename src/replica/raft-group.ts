@@ -38,6 +38,7 @@ import type { ReturnedRows } from '../engine/write-plans/returned-rows.ts'
 import { must } from '../lib/assert.ts'
 import type { ByteString } from '../lib/bytes.ts'
 import { codedError } from '../lib/coded-error.ts'
+import { MINIMUM_LEVEL } from '../protocol/cluster-versions.ts'
 import type { Command } from '../protocol/commands.ts'
 import { entryChecksum } from '../protocol/entry.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
@@ -98,6 +99,8 @@ export class RaftGroup implements Group {
   /** Both are null until start(). */
   #supervisor: Supervisor | null = null
   #dispatcher: Dispatcher | null = null
+  /** Commands go to the dispatcher. Until then they wait: for start(), and in the meta group for the minimum version. */
+  #isServing = false
   #isStopped = false
   #checkReplay: (() => void) | null = null
 
@@ -223,14 +226,25 @@ export class RaftGroup implements Group {
   }
 
   execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
-    if (this.#dispatcher === null || this.#isStopped) this.#early.take(command, options, done)
-    else this.#dispatcher.execute(command, options, done)
+    if (this.#isServing && !this.#isStopped) this.#dispatcher?.execute(command, options, done)
+    else this.#early.take(command, options, done)
   }
 
   submit(command: OwnCommand, done: ExecuteDone, awaitsOutcome = false): void {
     if (this.#isStopped) done({ reply: errorCodeReply('SHUTTING_DOWN'), error: 'SHUTTING_DOWN' })
-    else must(this.#dispatcher, 'started group').submit(command, done, awaitsOutcome)
+    else if (this.#isServing) must(this.#dispatcher, 'dispatcher').submit(command, done, awaitsOutcome)
+    else {
+      const { clients } = this.#started.replica
+      const deadlineMs = clients.deadline(this.#options.clock.monotonicMs(), Number.POSITIVE_INFINITY)
+      clients.waiters.wait(this.#mayServe, deadlineMs, (inTime) => {
+        if (inTime) must(this.#dispatcher, 'dispatcher').submit(command, done, awaitsOutcome)
+        else done({ reply: errorCodeReply('NOT_READY'), error: 'NOT_READY' })
+      })
+    }
   }
+
+  /** In a shard, the catalog hold waits for the minimum version, because it must let the relay's commands pass. */
+  readonly #mayServe = (): boolean => this.#meta !== null || this.state.engineLevel >= MINIMUM_LEVEL
 
   openSession(id: number, shard?: number): Session {
     return newSession(id, shard)
@@ -377,7 +391,7 @@ export class RaftGroup implements Group {
           if (meta === null && (this.placement.shards.length > 0 || this.#removal.isRefused))
             this.#removal.tick(nowMs)
           this.#dispatcher?.tick(nowMs)
-          this.#jobs.tick(nowMs)
+          if (this.state.engineLevel >= MINIMUM_LEVEL) this.#jobs.tick(nowMs)
           start.onTick(nowMs)
         },
       })
@@ -390,7 +404,11 @@ export class RaftGroup implements Group {
     this.#supervisor.start()
     this.#effects.reset()
     onStarted()
-    this.#early.release((command, options, done) => this.execute(command, options, done))
+    this.#early.onStarted()
+    this.#supervisor.replica.clients.waiters.wait(this.#mayServe, Number.POSITIVE_INFINITY, (isReached) => {
+      this.#isServing = isReached
+      this.#early.release((command, options, done) => this.execute(command, options, done))
+    })
   }
 
   get isStarted(): boolean {
@@ -474,9 +492,10 @@ export class RaftGroup implements Group {
     return configuration.contains(peer.peerId) ? olderBinaryError(peer, this.state.engineLevel) : null
   }
 
-  /** The node at a member's address has refused this one. */
-  onRefusedByPeer(reason: string): void {
-    if (reason === removalRefusal(this.self.name)) this.#removal.refused()
+  /** The node at the address of a member or a joining node was refused, or has refused this one. */
+  onDialRefused(reason: string, byPeer: boolean): void {
+    if (!byPeer) this.#supervisor?.membership.onPeerRefused(reason)
+    else if (reason === removalRefusal(this.self.name)) this.#removal.refused()
   }
 
   admin(request: AdminRequest, done: (error: string | null) => void): void {

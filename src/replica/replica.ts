@@ -355,8 +355,7 @@ export class Replica {
       core: this.core,
       configuration: this.configuration,
       send: (to, frame) => this.#wire.clock(to, frame),
-      levelOf: (peer) => levelOf(transport, peer),
-      level: () => this.leaderSide.leaderState.level,
+      isConnected: (peer) => levelOf(transport, peer) !== null,
       proposeTick: () => this.leaderSide.leaderState.proposeTick(),
     })
   }

@@ -6,6 +6,7 @@ import type { MachineMetrics } from '../api/machine-metrics.ts'
 import type { ShardMap } from '../api/shard-map.ts'
 import type { Engine } from '../engine/types.ts'
 import { connectableAddress, isWildcardHost } from '../lib/host-port.ts'
+import { MINIMUM_LEVEL } from '../protocol/cluster-versions.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
 import type { RaftCore } from '../raft/core.ts'
 import { EMPTY_CONF } from '../raft/membership.ts'
@@ -135,6 +136,7 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
   const lagMs = replica.lag.ms(nowMs)
   // No other node has the data that is still intact here.
   const isNeeded = configuration.confState.voters.length === 1 && !applier.isStuck
+  const { engineLevel } = sources.engine
   const { placement } = sources.engine.sharding
   const serving = sources.groups.slice(1).filter(({ id }) => shardMap.localState(id) === 'serving')
   // A leaving node serves until all shards have dropped it. Until then it may have the only replica.
@@ -161,6 +163,12 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
       'session',
       replica.clients.forwarder.session === 0,
       'this node has not yet opened its write session with the leader',
+    ),
+    // Only a leader of the previous release opens a session below the minimum, while a member holds the version back.
+    check(
+      'version',
+      replica.clients.forwarder.session !== 0 && engineLevel < MINIMUM_LEVEL,
+      `the cluster is at version ${engineLevel}, but this node requires ${MINIMUM_LEVEL}; upgrade the leader too`,
     ),
     check(
       'applied',

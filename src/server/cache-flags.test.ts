@@ -4,7 +4,6 @@ import { test } from 'node:test'
 import type { ExecuteDone } from '../api/execute.ts'
 import type { OwnCommand } from '../api/group.ts'
 import type { Logger } from '../lib/logger.ts'
-import { EVICTION_LEVEL } from '../protocol/cluster-versions.ts'
 import { errorCodeReply, OK_REPLY } from '../protocol/reply.ts'
 import { testDirectory } from '../testing/test-directory.ts'
 import { CacheFlags, type CacheFlagsParts } from './cache-flags.ts'
@@ -14,7 +13,7 @@ import { RealDisk } from './seams/real-disk.ts'
 /** A node's group, with its log. Each call of start() is a start of the node with the same data directory. */
 class FakeCluster {
   readonly values = new Map<string, string>()
-  readonly state = { engineLevel: EVICTION_LEVEL, setting: (name: string) => this.values.get(name) ?? null }
+  readonly state = { setting: (name: string) => this.values.get(name) ?? null }
   readonly #folder = testDirectory()
   clusterId = 'first'
   refusals = 0
@@ -43,17 +42,17 @@ class FakeCluster {
   }
 }
 
-test('R7: a limit waits for the upgrade, and the defaults need none', async () => {
+test('a change that keeps being refused is reported, and the defaults need no command', async () => {
   const cluster = new FakeCluster()
-  cluster.state.engineLevel--
+  cluster.refusals = Number.POSITIVE_INFINITY
   await cluster.start({ maxmemory: '0', 'maxmemory-policy': 'noeviction' })
   const warnings: unknown[] = []
   cluster.onWarning = (reason) => {
     warnings.push(reason, cluster.values.size)
-    cluster.state.engineLevel++
+    cluster.refusals = 0
   }
   await cluster.start({ maxmemory: '1k' })
-  assert.deepEqual(warnings, ['it requires cluster version 18: upgrade all nodes', 0])
+  assert.deepEqual(warnings, [errorCodeReply('NO_LEADER').toString('utf8', 1).trimEnd(), 0])
   assert.deepEqual([...cluster.values], [['maxmemory', '1000']])
 })
 

@@ -10,7 +10,6 @@ import { CACHE_DEFAULTS, type CacheSetting } from '../engine/eviction/limit.ts'
 import { backoffMs } from '../lib/backoff.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Logger } from '../lib/logger.ts'
-import { EVICTION_LEVEL } from '../protocol/cluster-versions.ts'
 import { isErrorReply } from '../protocol/reply.ts'
 import { readFileIfPresent, writeFileAtomically } from '../storage/atomic-file.ts'
 import type { Disk } from '../storage/disk.ts'
@@ -113,8 +112,6 @@ export class CacheFlags {
       .map((name) => [name, flags[name] ?? CACHE_DEFAULTS[name]] as const)
       .filter(([name, value]) => value !== this.#current(name))
     if (values.length === 0) return null
-    if (node.group.state.engineLevel < EVICTION_LEVEL)
-      return `it requires cluster version ${EVICTION_LEVEL}: upgrade all nodes`
     const command = {
       code: internalCommands.settings.code,
       args: values.flat().map((text) => Buffer.from(text)),

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { SeededRandom } from '../lib/random.ts'
+import { MINIMUM_LEVEL } from '../protocol/cluster-versions.ts'
 import { LinkFrame } from './frame.ts'
 import { Handshake, type HandshakeSide, type HandshakeStep } from './handshake.ts'
 import { decodeHello, encodeHello, type Hello, NONCE_SIZE, refusalOf } from './hello.ts'
@@ -18,7 +19,7 @@ function hello(name: string, changes: Partial<Hello> = {}): Hello {
     redisAddress: '127.0.0.1:6379',
     httpAddress: '[::1]:8080',
     peerAddress: '[::1]:9090',
-    engineLevel: 3,
+    engineLevel: MINIMUM_LEVEL,
     wallMs: 1_767_225_600_000,
     versionMin: 1,
     versionMax: 1,
@@ -218,16 +219,28 @@ test('R7: nodes without a common protocol version refuse each other', () => {
 test('R7: nodes must have the same draft of the highest cluster version that both support', () => {
   const refusal = (engineLevel: number, engineDraft: number) => {
     const remote = decodeHello(encodeHello(hello('node2', { engineLevel, engineDraft }))) as Hello
-    return refusalOf(hello('node1', { engineLevel: 17, engineDraft: 2 }), remote, '') ?? 'accepted'
+    return refusalOf(hello('node1', { engineLevel: 19, engineDraft: 2 }), remote, '') ?? 'accepted'
   }
-  assert.equal(refusal(17, 2), 'accepted')
-  assert.equal(refusal(16, 0), 'accepted')
+  assert.equal(refusal(19, 2), 'accepted')
+  assert.equal(refusal(18, 0), 'accepted')
   assert.match(
-    refusal(17, 3),
-    /^different drafts of cluster version 17: node1 has draft 2, node2 has draft 3; /,
+    refusal(19, 3),
+    /^different drafts of cluster version 19: node1 has draft 2, node2 has draft 3; /,
   )
-  assert.match(refusal(17, 0), /node2 has the final form/)
-  assert.match(refusal(18, 2), /node2 has the final form/)
+  assert.match(refusal(19, 0), /node2 has the final form/)
+  assert.match(refusal(20, 2), /node2 has the final form/)
+})
+
+test('R7: a binary below the minimum is refused, and its own log gets the whole remedy', () => {
+  const [newer, older] = ['n', 'o'].map((letter) => letter.repeat(64)) as [string, string]
+  const own = hello(newer)
+  const reason = refusalOf(own, hello(older, { engineLevel: MINIMUM_LEVEL - 1 }), '') ?? ''
+  assert.match(
+    reason,
+    /^o+ supports cluster versions up to 17, but n+ requires 18; first upgrade .*, or stop all/,
+  )
+  const atOlder = new Handshake({ side: 'dialled', own, secrets: [], check: () => null })
+  assert.deepEqual(atOlder.receive(LinkFrame.refused, Buffer.from(reason)), { kind: 'refusedByPeer', reason })
 })
 
 test('R8: who is refused, and why', () => {

@@ -5,6 +5,7 @@
  */
 import { assert } from '../lib/assert.ts'
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from '../lib/bytes.ts'
+import { MINIMUM_LEVEL } from '../protocol/cluster-versions.ts'
 import { draftText } from '../protocol/draft.ts'
 import { NODE_NAME } from '../protocol/members.ts'
 import type { HelloInfo, Lane } from './types.ts'
@@ -200,7 +201,20 @@ export function refusalOf(own: Hello, remote: Hello, expectedName: string): stri
   if (own.hasSecret !== remote.hasSecret) {
     return own.hasSecret ? `${remote.name} has no cluster secret` : `${remote.name} requires a cluster secret`
   }
-  return draftMismatch(own, remote)
+  return remote.engineLevel < MINIMUM_LEVEL ? belowMinimum(own, remote) : draftMismatch(own, remote)
+}
+
+/** The old binary logs this text too, so it names both nodes and fits into the 300 characters that a peer keeps. */
+function belowMinimum(own: Hello, { name, engineLevel }: Hello): string {
+  return (
+    `${name} supports cluster versions up to ${engineLevel}, but ${own.name} requires ${MINIMUM_LEVEL}; ` +
+    `first upgrade all nodes to the release with version ${MINIMUM_LEVEL}, or stop all and start the new release`
+  )
+}
+
+/** Whether `reason` refuses the node `name` for the age of its binary. */
+export function isBelowMinimum(reason: string, name: string): boolean {
+  return reason.startsWith(`${name} supports cluster versions up to `)
 }
 
 /** R7: two nodes must agree on the highest cluster version that both support. All below a node's own are closed. */

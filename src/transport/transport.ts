@@ -402,7 +402,7 @@ class NodeTransport implements Transport, PeerLinkOwner {
   linkRefused(link: PeerLink, reason: string, byPeer: boolean): void {
     this.#refusals.refused(link.remote, byPeer ? `refused by the peer: ${reason}` : reason)
     // Anyone can connect to this node and claim anything.
-    if (byPeer && link.side === 'dialled' && !this.#isClosed) this.#options.handlers.onRefusedByPeer?.(reason)
+    if (link.side === 'dialled' && !this.#isClosed) this.#options.handlers.onDialRefused?.(reason, byPeer)
   }
 
   linkClosed(link: PeerLink): void {

@@ -10,7 +10,6 @@ import { ANNOUNCE_READ } from '../../engine/locks/command-builders.ts'
 import type { Engine } from '../../engine/types.ts'
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import type { RunningTime } from '../../lib/running-time.ts'
-import { BUSY_PERIOD_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { MISS, type Store } from '../../storage/lsm/types.ts'
@@ -91,8 +90,7 @@ export class ClientSide {
       rttMs: () => this.#rttMs,
       atBoundary: (deadlineMs, done) => this.waiters.wait(() => store.canPin, deadlineMs, done),
       lease: {
-        isExtensible: () =>
-          engine.locks.lease(this.forwarder.session) !== null && engine.engineLevel >= BUSY_PERIOD_LEVEL,
+        isExtensible: () => engine.locks.lease(this.forwarder.session) !== null,
         extend: (deadlineMs, done) => {
           this.forwarder.submit(ownWrite(ANNOUNCE_READ, deadlineMs, done))
           options.schedule()

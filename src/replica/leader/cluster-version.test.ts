@@ -1,6 +1,7 @@
 /** Tests of raising the cluster version: all members must support it, and a silent member holds it back. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { MINIMUM_LEVEL as MIN } from '../../protocol/cluster-versions.ts'
 import { Configuration } from '../members/configuration.ts'
 import { ClusterVersionUpgrader, olderBinaryError } from './cluster-version.ts'
 
@@ -14,13 +15,13 @@ function fixture() {
   const confState = { voters: [1, 2], votersOutgoing: [], learners: [3], learnersNext: [], autoLeave: false }
   const proposed: number[] = []
   const known = new Map<number, number>([
-    [2, 3],
-    [3, 3],
+    [2, MIN + 2],
+    [3, MIN + 2],
   ])
-  const state = { leading: true, level: 1, confPending: false }
+  const state = { leading: true, level: MIN, confPending: false }
   const levels = new ClusterVersionUpgrader({
     self: 1,
-    levelMax: 3,
+    levelMax: MIN + 2,
     configuration: new Configuration(confState, members),
     leaderState: {
       get leading() {
@@ -41,23 +42,23 @@ function fixture() {
 
 test('the highest level that every member knows is proposed', () => {
   const { levels, proposed, known } = fixture()
-  known.set(2, 2)
+  known.set(2, MIN + 1)
   levels.maybeUpgrade()
-  known.set(2, 9)
+  known.set(2, MIN + 9)
   levels.maybeUpgrade()
-  assert.deepEqual(proposed, [2, 3])
+  assert.deepEqual(proposed, [MIN + 1, MIN + 2])
 })
 
 test('a learner counts, and a member that is not connected holds the level back', () => {
   const { levels, proposed, known } = fixture()
-  known.set(3, 1)
+  known.set(3, MIN)
   levels.maybeUpgrade()
   known.delete(3)
   levels.maybeUpgrade()
   assert.deepEqual(proposed, [])
-  known.set(3, 3)
+  known.set(3, MIN + 2)
   levels.maybeUpgrade()
-  assert.deepEqual(proposed, [3])
+  assert.deepEqual(proposed, [MIN + 2])
 })
 
 test('nothing is proposed by a follower, while members change, or above the level that is on its way', () => {
@@ -66,9 +67,19 @@ test('nothing is proposed by a follower, while members change, or above the leve
   levels.maybeUpgrade()
   Object.assign(state, { leading: true, confPending: true })
   levels.maybeUpgrade()
-  Object.assign(state, { confPending: false, level: 3 })
+  Object.assign(state, { confPending: false, level: MIN + 2 })
   levels.maybeUpgrade()
   assert.deepEqual(proposed, [])
+})
+
+test('the minimum waits neither for a member that is not connected nor for a change of the members', () => {
+  const { levels, proposed, known, state } = fixture()
+  Object.assign(state, { level: 1, confPending: true })
+  levels.maybeUpgrade()
+  state.confPending = false
+  known.delete(3)
+  levels.maybeUpgrade()
+  assert.deepEqual(proposed, [MIN, MIN])
 })
 
 test('it looks now and then, not in every tick', () => {

@@ -3,13 +3,16 @@
  * hello of every voter and learner shows support for a higher one. A disconnected member might restart with an older
  * binary, so it holds the version back, as does a pending configuration change.
  *
+ * The minimum version waits for nobody. The handshake refuses binaries that lack it, so the majority that has elected
+ * this leader supports it. New clusters and restored backups get there in the same way.
+ *
  * The payload of a `level` entry is a u32 level and 8 random bytes, which become the state's salt if this entry enables
- * collections. From version 17 on, a u32 draft follows. The oldest binaries read only the level.
+ * collections. From version 17 on, a u32 draft follows.
  */
 
 import { draftOf } from '../../engine/level.ts'
 import { readU32, writeU32 } from '../../lib/bytes.ts'
-import { DRAFTS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { MINIMUM_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { PeerInfo, Transport } from '../../transport/types.ts'
 import type { Configuration } from '../members/configuration.ts'
@@ -24,10 +27,10 @@ export function encodeLevel(level: number, salt: Buffer): Buffer {
   writeU32(out, 0, level)
   salt.copy(out, LEVEL_SIZE)
   writeU32(out, DRAFT_AT, draftOf(level))
-  return level >= DRAFTS_LEVEL ? out : out.subarray(0, DRAFT_AT)
+  return out
 }
 
-/** A binary without collections writes no salt, and proposes no version that needs one. */
+/** The entries of the oldest releases have no salt, and raise to no version that needs one. */
 export function decodeLevel(payload: Buffer): { level: number; salt: Buffer; draft: number } {
   const draft = payload.length > DRAFT_AT ? readU32(payload, DRAFT_AT) : 0
   return { level: readU32(payload, 0), salt: payload.subarray(LEVEL_SIZE, DRAFT_AT), draft }
@@ -78,8 +81,8 @@ export class ClusterVersionUpgrader {
   /** On the leader: proposes the highest version that all members support, if it is above the current one. */
   maybeUpgrade(): void {
     const { levelMax, leaderState, confPending } = this.#options
-    if (!leaderState.leading || leaderState.level >= levelMax || confPending()) return
-    leaderState.proposeLevel(this.#commonLevel())
+    if (!leaderState.leading || leaderState.level >= levelMax) return
+    leaderState.proposeLevel(Math.max(MINIMUM_LEVEL, confPending() ? 0 : this.#commonLevel()))
   }
 
   #commonLevel(): number {

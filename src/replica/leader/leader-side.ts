@@ -3,7 +3,6 @@
  * sends them Raft snapshots and the commit index. It is idle while another node leads.
  */
 
-import { SHARDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { RaftCore } from '../../raft/core.ts'
 import type { SnapshotReply } from '../durable/snapshot-frames.ts'
@@ -81,8 +80,7 @@ export class LeaderSide {
       configuration,
       leaderState: this.leaderState,
       confPending: () => core.status().confPending,
-      // M6: every member supports shards, and a lost one cannot be replaced until the cluster has that version.
-      levelOf: (peer) => options.levelOf(peer) ?? (engine.sharding.hasShards ? SHARDS_LEVEL : null),
+      levelOf: options.levelOf,
     })
     this.proposer = new Proposer({
       group,
@@ -122,12 +120,7 @@ export class LeaderSide {
       pump: options.pump,
       schedule,
     })
-    this.announcer = new SyncAnnouncer({
-      core,
-      engine,
-      proposer: this.proposer,
-      transport: options.transport,
-    })
+    this.announcer = new SyncAnnouncer({ core, proposer: this.proposer, transport: options.transport })
   }
 
   /** Leadership began, ended, or passed through another term: nothing queued or waiting survives. */

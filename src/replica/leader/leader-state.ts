@@ -6,7 +6,7 @@
 
 import type { Engine } from '../../engine/types.ts'
 import { assert } from '../../lib/assert.ts'
-import { WALL_TIME_LEVEL } from '../../protocol/cluster-versions.ts'
+import { MINIMUM_LEVEL } from '../../protocol/cluster-versions.ts'
 import { EntryKind, encodeEntry } from '../../protocol/entry.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { encodeTick } from '../../protocol/tick.ts'
@@ -82,10 +82,11 @@ export class LeaderState {
 
   /** Proposes a tick entry with the current log time and the matching wall-clock time. */
   proposeTick(): void {
-    if (!this.#leading) return
+    // The oldest versions cannot record the wall-clock time, and no read waits for a tick below the minimum.
+    if (!this.#leading || this.level < MINIMUM_LEVEL) return
     const { time } = this.#options
     const stampMs = time.nowMs()
-    const wallMs = this.level < WALL_TIME_LEVEL ? null : Math.max(0, stampMs - time.offsetMs)
+    const wallMs = Math.max(0, stampMs - time.offsetMs)
     if (this.#propose(EntryKind.tick, encodeTick({ stampMs, wallMs }))) this.#tickMs = stampMs
   }
 
@@ -101,7 +102,7 @@ export class LeaderState {
     return Math.max(this.#level, this.#options.engine.engineLevel)
   }
 
-  /** R7: the caller has checked that every member supports `level`. */
+  /** R7: the caller has checked that the members support `level`. */
   proposeLevel(level: number): void {
     if (!this.#leading || level <= this.level) return
     if (this.#propose(EntryKind.level, encodeLevel(level, this.#options.newSalt()))) this.#level = level

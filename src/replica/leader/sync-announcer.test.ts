@@ -16,7 +16,6 @@ function fixture(rttMs: number, hasRemote = true): (lagMs: number) => boolean {
   const proposer = { lastRemote: (index: number) => (hasRemote ? { index, gateway: 2 } : undefined) }
   const announcer = new SyncAnnouncer({
     core,
-    engine: { engineLevel: 18 },
     proposer,
     transport: { rttMs: () => rttMs },
   })

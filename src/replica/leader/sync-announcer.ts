@@ -5,8 +5,6 @@
  * If they take longer, the followers' disks or CPUs are slower than the link, and reads would lose more than writes
  * gain. Time decides only whether to announce, which is always safe.
  */
-import type { Engine } from '../../engine/types.ts'
-import { ANNOUNCED_SYNCS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { RaftCore } from '../../raft/core.ts'
 import type { GroupTransport } from '../../transport/types.ts'
 import type { Proposer } from './proposer.ts'
@@ -16,7 +14,6 @@ const SCORE_MAX = 4
 
 export interface SyncAnnouncerOptions {
   readonly core: Pick<RaftCore, 'stableIndex' | 'commitIndex' | 'announcedIndex' | 'announceSync'>
-  readonly engine: Pick<Engine, 'engineLevel'>
   readonly proposer: Pick<Proposer, 'lastRemote'>
   readonly transport: Pick<GroupTransport, 'rttMs'>
 }
@@ -34,11 +31,11 @@ export class SyncAnnouncer {
 
   /** The core was told of a sync. */
   synced(nowMs: number): void {
-    const { core, engine, proposer, transport } = this.#options
+    const { core, proposer, transport } = this.#options
     const remote = proposer.lastRemote(core.stableIndex)
     if (remote === undefined || remote.index <= core.announcedIndex) return
     this.#sample ??= { index: remote.index, lateMs: nowMs + 2 * transport.rttMs(remote.gateway) }
-    if (this.#score > 0) core.announceSync(engine.engineLevel >= ANNOUNCED_SYNCS_LEVEL)
+    if (this.#score > 0) core.announceSync()
   }
 
   /** The commit index may have advanced. */

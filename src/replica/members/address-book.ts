@@ -19,7 +19,7 @@ const POLL_MS = 200
 const SEARCH_AFTER_MS = 1_000
 /** A new address must work for this long before it is reported to the leader. */
 const SETTLED_MS = 1_000
-/** The leader may be new or busy, or may run an older binary that ignores these reports. */
+/** The leader may be new or busy. */
 const REPORT_BACKOFF: Backoff = { initialMs: 500, maxMs: 60_000 }
 /** A refusal is logged once the backoff has grown to this. */
 const REFUSED_MS = 8_000

@@ -16,6 +16,7 @@ import { LEADER_CHANGED, LEADS_NO_MORE, type Learning } from '../../protocol/mem
 import type { RaftCore } from '../../raft/core.ts'
 import type { ConfChangeStep } from '../../raft/types.ts'
 import { isConnectable } from '../../transport/address.ts'
+import { isBelowMinimum } from '../../transport/hello.ts'
 import { olderBinaryError } from '../leader/cluster-version.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Placer } from '../shards/placer.ts'
@@ -78,6 +79,14 @@ export class Membership {
       : null
   }
 
+  /** The handshake has refused a node that this one dialled. One with an old binary would otherwise just seem absent. */
+  onPeerRefused(reason: string): void {
+    for (const operation of this.#operations) {
+      const { request } = operation
+      if (isJoin(request) && isBelowMinimum(reason, request.name)) this.#finish(operation, reason)
+    }
+  }
+
   /** On the leader: the commit index of up to a second ago, which even a distant member should have acknowledged. */
   get earlierCommitIndex(): number {
     return this.#commits[0]
@@ -117,10 +126,7 @@ export class Membership {
     this.#nextMs = 0
   }
 
-  /**
-   * Proposes the member in its current role with a new address, which binaries of every version can apply. Returns
-   * null, or why nothing was changed.
-   */
+  /** Proposes the member in its current role with a new address. Returns null, or why nothing was changed. */
   #move({ name, peerId, peerAddress }: MoveRequest): string | null {
     const { configuration, transport, logger, self } = this.#options
     const member = configuration.member(peerId)

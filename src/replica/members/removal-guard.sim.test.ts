@@ -85,8 +85,9 @@ test('M27: a node that knows of its removal gives no quorum to one that is cut o
 
 test('M27: a member serves again after a false refusal, and after a restart without the meta group', () => {
   const { cluster, nodes, b1, c1, inShard, start } = fiveNodes()
-  b1.node?.group.onRefusedByPeer(
+  b1.node?.group.onDialRefused(
     'b1 was removed from the cluster and can rejoin only with an empty data directory',
+    true,
   )
   assert.match(inShard(b1, 'get', 'b'), REMOVED)
   nodes.pass(500)

@@ -7,12 +7,14 @@
 import type { ExecuteDone, Session } from '../../api/execute.ts'
 import type { ShardingView } from '../../engine/shards/sharding.ts'
 import type { Clock } from '../../lib/clock.ts'
+import { MINIMUM_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { REMOVED, type RemovalGuard } from '../members/removal-guard.ts'
 
 type Catalog = Pick<ShardingView, 'version' | 'onChange'>
+type Shard = { readonly sharding: Catalog; readonly engineLevel: number }
 
 export interface HeldCommand {
   /** The session of a client's write; otherwise null. */
@@ -27,7 +29,7 @@ export interface HeldCommand {
 
 export class CatalogHold {
   readonly #meta: Catalog
-  readonly #shard: Catalog
+  readonly #shard: Shard
   readonly #removal: RemovalGuard
   /** The catalog version that each command waits for, in the order of arrival. */
   readonly #held = new Map<HeldCommand, number>()
@@ -36,7 +38,7 @@ export class CatalogHold {
   readonly #stopListening: () => void
   #bytes = 0
 
-  constructor(meta: Catalog, shard: Catalog, removal: RemovalGuard, clock: Pick<Clock, 'defer'>) {
+  constructor(meta: Catalog, shard: Shard, removal: RemovalGuard, clock: Pick<Clock, 'defer'>) {
     this.#meta = meta
     this.#removal = removal
     this.#shard = shard
@@ -44,7 +46,7 @@ export class CatalogHold {
       if (this.#held.size > 0) clock.defer(() => this.#release())
     }
     this.#stopListening = meta.onChange(onChange)
-    shard.onChange(onChange)
+    shard.sharding.onChange(onChange)
   }
 
   /** Whether a command that arrives now may bypass the queue. */
@@ -81,10 +83,12 @@ export class CatalogHold {
     this.#refuseUntil(Number.POSITIVE_INFINITY, 'SHUTTING_DOWN')
   }
 
-  /** Before record 1 a shard has no cluster version, and after a restart it may be ahead of the meta replica. */
+  /** A record brings the minimum cluster version (R7). After a restart a shard may be ahead of the meta replica. */
   #canServe(needed: number): boolean {
-    const { version } = this.#shard
-    return version >= Math.max(needed, 1) && version <= this.#meta.version
+    const { sharding, engineLevel } = this.#shard
+    return (
+      engineLevel >= MINIMUM_LEVEL && sharding.version >= needed && sharding.version <= this.#meta.version
+    )
   }
 
   #release(): void {

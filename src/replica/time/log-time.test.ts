@@ -2,9 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WallTime } from '../../engine/keyspace/wall-time.ts'
-import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
-import { WALL_TIME_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { EMPTY_CONF } from '../../raft/membership.ts'
 import { Configuration } from '../members/configuration.ts'
@@ -16,7 +14,7 @@ const DAY = 86_400_000
 /** Members 1 to `size` with a leader, and clocks that are advanced manually. */
 class Cluster {
   readonly core = { leader: 0, term: 0 }
-  readonly engine = { stampMs: START_MS, wallTime: new WallTime(), engineLevel: ENGINE_LEVEL }
+  readonly engine = { stampMs: START_MS, wallTime: new WallTime() }
   ticks = 0
   readonly wallAheadMs = new Map<PeerId, number>()
   readonly away = new Set<PeerId>()
@@ -49,14 +47,13 @@ class Cluster {
       },
       logger: { debug() {}, info() {}, warn() {}, error() {} },
       engine: this.engine,
-      level: () => this.engine.engineLevel,
       configuration: new Configuration({ ...EMPTY_CONF, voters: [...this.#peers] }, members),
       core: this.core,
       send: (to, frame) => {
         if (isThere(to)) this.at(to).receive(self, frame)
         return isThere(to)
       },
-      levelOf: (peer) => (isThere(peer) ? ENGINE_LEVEL : null),
+      isConnected: isThere,
       proposeTick: () => {
         this.ticks++
         this.engine.stampMs = Math.max(this.engine.stampMs, time.nowMs())
@@ -173,17 +170,4 @@ test('R12: an idle leader stamps an entry an hour', () => {
   cluster.elect(1)
   cluster.pass(3 * 3_600_000, 1_000)
   assert.ok(cluster.engine.stampMs >= START_MS + 2 * 3_600_000)
-})
-
-test('R12: below its engine level there is no offset: log time nears the clocks, and nothing is proposed', () => {
-  const cluster = new Cluster(3)
-  cluster.engine.engineLevel = WALL_TIME_LEVEL - 1
-  cluster.elect(1)
-  for (const peer of [1, 2, 3]) cluster.wallAheadMs.set(peer, 10_000)
-  cluster.pass(60_000)
-  assert.deepEqual([cluster.ticks, cluster.at(1).offsetMs], [0, 0])
-  assert.ok(cluster.aheadMs >= 25, `${cluster.aheadMs} ms ahead`)
-  cluster.engine.engineLevel = WALL_TIME_LEVEL
-  cluster.pass(1_000)
-  assert.deepEqual([cluster.ticks, cluster.engine.wallTime.offsetMs], [1, -10_000])
 })

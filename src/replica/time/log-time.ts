@@ -10,7 +10,6 @@ import type { Clock } from '../../lib/clock.ts'
 import { ElapsedTime } from '../../lib/elapsed-time.ts'
 import type { Logger } from '../../lib/logger.ts'
 import { PAUSE_THRESHOLD_MS } from '../../lib/running-time.ts'
-import { WALL_TIME_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Member, PeerId } from '../../protocol/members.ts'
 import type { Configuration } from '../members/configuration.ts'
 import { CarriedTime, CONFIRM_MS } from './carried-time.ts'
@@ -47,14 +46,11 @@ export interface LogTimeOptions {
   readonly engine: Pick<Engine, 'stampMs' | 'wallTime'>
   /** The wall time at which the date of --confirm-outage-until starts in UTC; 0 or absent without that flag. */
   readonly confirmOutageUntil?: number
-  /** The cluster version at which this leader's next proposal will be applied. */
-  readonly level: () => number
   readonly configuration: Configuration
   readonly core: { readonly leader: PeerId; readonly term: number }
   /** Returns false if the frame was certainly not sent. */
   readonly send: (to: PeerId, frame: ClockFrame) => boolean
-  /** The highest cluster version that a member supports, from its hello; null while it is not connected. */
-  readonly levelOf: (peer: PeerId) => number | null
+  readonly isConnected: (peer: PeerId) => boolean
   /** Proposes a tick entry, which records `offsetMs`. */
   readonly proposeTick: () => void
 }
@@ -183,7 +179,7 @@ export class LogTime {
     const logMs = this.#isLeading ? this.#clock.nowMs() : 0
     const frame: LeaderClockFrame = { kind: 'leader', term: core.term, logMs, sentMs: this.#elapsed.nowMs() }
     for (const { peerId } of configuration.members) {
-      if (peerId !== self && this.#peerSupport(peerId) === 'present') send(peerId, frame)
+      if (peerId !== self && this.#options.isConnected(peerId)) send(peerId, frame)
     }
   }
 
@@ -194,13 +190,10 @@ export class LogTime {
     const { engine, configuration } = this.#options
     const nowMs = this.#elapsed.nowMs()
     const isAwaited = ({ peerId }: Member): boolean => {
-      return (
-        configuration.isVoter(peerId) && !this.#isKnown(peerId) && this.#peerSupport(peerId) === 'present'
-      )
+      return configuration.isVoter(peerId) && !this.#isKnown(peerId) && this.#options.isConnected(peerId)
     }
     if (nowMs - this.#askedMs < REPLY_WAIT_MS && configuration.members.some(isAwaited)) return
-    if (!configuration.hasMajority((peer) => this.#isKnown(peer) || this.#peerSupport(peer) === 'older'))
-      return
+    if (!configuration.hasMajority((peer) => this.#isKnown(peer))) return
     const carriedMs = Math.max(this.#carried.nowMs() ?? 0, this.#members.carriedMs(nowMs))
     const startMs = carriedMs > 0 ? carriedMs : this.#startAfterOutage()
     this.#began = null
@@ -236,13 +229,6 @@ export class LogTime {
     this.#broadcast()
   }
 
-  /** A binary that predates clock frames never replies, and is not waited for. */
-  #peerSupport(peer: PeerId): 'present' | 'older' | 'away' {
-    const level = this.#options.levelOf(peer)
-    if (level === null) return 'away'
-    return level >= WALL_TIME_LEVEL ? 'present' : 'older'
-  }
-
   #isKnown(peer: PeerId): boolean {
     return peer === this.#options.self || this.#members.has(peer, this.#elapsed.nowMs())
   }
@@ -258,9 +244,7 @@ export class LogTime {
     const nowMs = this.#clock.nowMs()
     if (configuration.hasMajority((peer) => this.#isKnown(peer))) {
       const aheadMs = this.#wallsMs().map((wallMs) => nowMs - wallMs)
-      // Older cluster versions cannot record an offset, so log time follows the wall clocks as closely as it may.
-      const canDiffer = this.#options.level() >= WALL_TIME_LEVEL
-      this.offsetMs = canDiffer ? majorityOffset(aheadMs, engine.wallTime.offsetMs) : 0
+      this.offsetMs = majorityOffset(aheadMs, engine.wallTime.offsetMs)
       this.#clock.slewBy(nearestMedian(aheadMs, this.offsetMs) - this.offsetMs)
     }
     if (this.offsetMs !== engine.wallTime.offsetMs || nowMs - engine.stampMs >= STAMP_MS) proposeTick()

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { createConnection } from 'node:net'
 import { test } from 'node:test'
+import { MINIMUM_LEVEL } from '../../protocol/cluster-versions.ts'
 import { peerIdOf } from '../../protocol/members.ts'
 import { openTransport } from '../../transport/transport.ts'
 import { FrameType, type HelloInfo, type Transport, type TransportHandlers } from '../../transport/types.ts'
@@ -19,7 +20,7 @@ interface Heard {
 }
 
 function helloOf(name: string): HelloInfo {
-  const addresses = { redisAddress: '', httpAddress: '', engineLevel: 1 }
+  const addresses = { redisAddress: '', httpAddress: '', engineLevel: MINIMUM_LEVEL }
   return { name, incarnation: `${name}-1`, bootId: `${name}-boot`, clusterId: '', ...addresses, wallMs: 0 }
 }
 

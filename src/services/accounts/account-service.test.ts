@@ -10,7 +10,6 @@ import { AUDIT_RANGE, decodeRecord } from '../../engine/accounts/audit.ts'
 import { FAILURES_MAX, LOCKED_MS, tokenKeyChange } from '../../engine/accounts/commands.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
-import { PASSWORD_HASHES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 
 class Node {
@@ -161,15 +160,6 @@ test('removing a hash is refused if its password could keep working', async () =
   await node.edit('ann', {}, { passwords: [BY_HASH] })
   const failure = await node.edit('ann', {}, { passwords: [{ ...BY_HASH, kind: 'remove' }] })
   assert.match(JSON.stringify(failure), /would keep working; use <password or resetpass/)
-})
-
-test('R7: a hash is refused while older nodes could not read its account', async () => {
-  const node = new Node(new FakeExecutor({ engineLevel: PASSWORD_HASHES_LEVEL - 1 }))
-  await node.make('ann', 'other')
-  assert.match(
-    JSON.stringify(await node.edit('ann', {}, { passwords: [BY_HASH] })),
-    /require cluster version 15/,
-  )
 })
 
 test('a removed password is gone, in whichever ways and however recently it was added', async () => {

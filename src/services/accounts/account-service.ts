@@ -47,12 +47,7 @@ import { RowRead } from '../../engine/tables/read-rows.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Scheduler } from '../../lib/scheduler.ts'
-import {
-  OIDC_LEVEL,
-  PASSWORD_HASHES_LEVEL,
-  POSTGRES_LEVEL,
-  RELEASE_19_LEVEL,
-} from '../../protocol/cluster-versions.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
@@ -78,7 +73,6 @@ const ROLE_EXISTS = 'a role has this name; run ALTER ROLE … LOGIN to give it a
 const PROVIDER_ONLY = "the account of an OIDC provider's user cannot have a password"
 const HAS_OTHER_ACCOUNT = 'another account has this issuer and subject'
 const TOO_MANY_PASSWORDS = `a user can have at most ${limits.accountPasswords} passwords`
-const HASHES_TOO_NEW = `password hashes require cluster version ${PASSWORD_HASHES_LEVEL}; use >password until then`
 const { changeAccount, changeTokenKeys, countLogin, writeRecord } = internalCommands
 /** A login is recorded if the last recorded one is this old, or if it follows failed attempts. */
 const LOGIN_MS = 60 * 60_000
@@ -204,10 +198,11 @@ export class AccountService implements Accounts, EffectsListener {
         if (typeof draft === 'string') return done({ text: draft })
         if (takesRoleName(this.#options.group.state.tables.definitions, before, draft.account))
           return done({ text: ROLE_EXISTS })
-        if (draft.account.provider !== undefined) {
-          if (this.#options.group.state.engineLevel < OIDC_LEVEL) return done({ code: 'UPGRADING' })
-          if (draft.account.needsNoPassword || draft.passwords?.length) return done({ text: PROVIDER_ONLY })
-        }
+        if (
+          draft.account.provider !== undefined &&
+          (draft.account.needsNoPassword || draft.passwords?.length)
+        )
+          return done({ text: PROVIDER_ONLY })
         const rules = this.#options.passwordRules?.()
         const broken = rules === undefined ? null : passwordProblem(rules, before, draft)
         if (broken !== null) return done({ text: broken })
@@ -410,11 +405,7 @@ export class AccountService implements Accounts, EffectsListener {
     { secret, isHash }: SecretChange,
     done: VerifiersDone,
   ): void {
-    const { engineLevel } = this.#options.group.state
-    if (isHash && engineLevel < PASSWORD_HASHES_LEVEL) return done(HASHES_TOO_NEW)
-    // Older nodes check a password only as it was typed.
-    const make = engineLevel >= POSTGRES_LEVEL ? 'makePrepared' : 'make'
-    this.#passwords[isHash ? 'makeOfHash' : make](secret, verifiers, (made) => {
+    this.#passwords[isHash ? 'makeOfHash' : 'makePrepared'](secret, verifiers, (made) => {
       if (made === null) return done(null)
       const isDuplicate = verifiers.some(
         ({ storedKey, isOfHash }) => isOfHash === made.isOfHash && storedKey.equals(made.storedKey),
@@ -464,8 +455,7 @@ export class AccountService implements Accounts, EffectsListener {
   ): void {
     const read = new RowRead([key], 1)
     this.#options.group.execute(read.command, asRoot(options), ({ error }) => {
-      // R7: while some member does not support tables, there are no accounts.
-      if (error !== null) return done(null, error === 'UPGRADING' ? null : error)
+      if (error !== null) return done(null, error)
       done(read.rows?.[0]?.value ?? null, null)
     })
   }

@@ -19,7 +19,6 @@ import { isInShards } from '../../engine/shards/task-scheduling.ts'
 import { encodeStep } from '../../engine/tables/maintenance/job-steps.ts'
 import { batchFailureOf, encodeBackfill, type TableWork, workOf } from '../../engine/write-plans/backfill.ts'
 import { must } from '../../lib/assert.ts'
-import { JOB_CAUSE_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { type Definitions, isTable, nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 
@@ -38,7 +37,7 @@ export class IndexBackfill implements LeaderJob {
   readonly name = 'index_backfill'
   /** A statement is waiting for this job, and an idle pass only compares two references. */
   readonly intervalMs = 0
-  readonly #state: Pick<AppliedState, 'locks' | 'engineLevel' | 'sharding'>
+  readonly #state: Pick<AppliedState, 'locks' | 'sharding'>
   readonly #tables: AppliedState['tables']
   readonly #startScan: StartScan
   /** By table id, in the order of their next batches. */
@@ -46,10 +45,7 @@ export class IndexBackfill implements LeaderJob {
   /** The schema that the backfills were derived from. */
   #definitions: Definitions | null = null
 
-  constructor(
-    state: Pick<AppliedState, 'tables' | 'locks' | 'engineLevel' | 'sharding'>,
-    startScan: StartScan = () => null,
-  ) {
+  constructor(state: Pick<AppliedState, 'tables' | 'locks' | 'sharding'>, startScan: StartScan = () => null) {
     this.#state = state
     this.#startScan = startScan
     this.#tables = state.tables
@@ -169,8 +165,8 @@ export class IndexBackfill implements LeaderJob {
     const job = this.#tables.maintenance.schemaJobOf(table.id)
     yield* pass.submit(
       job === null
-        ? endInDefinition(table, work, problem, this.#state.engineLevel, this.#tables.definitions.epoch)
-        : endOfJob(job.number, problem, this.#state.engineLevel >= JOB_CAUSE_LEVEL ? cause : NO_CAUSE),
+        ? endInDefinition(table, work, problem, this.#tables.definitions.epoch)
+        : endOfJob(job.number, problem, cause),
     )
     if (this.#isCurrent(table)) yield* pass.sleep(RETRY_MS)
   }
@@ -197,16 +193,14 @@ function endInDefinition(
   table: TableDefinition,
   work: TableWork,
   problem: string,
-  level: number,
   epoch: number,
 ): OwnCommand {
-  const { code } = level >= TRANSACTIONS_LEVEL ? internalCommands.endBackfill : internalCommands.changeSchema
   const change = { id: table.id, before: table.version, after: endedTable(table, work, problem) }
   const tables = [{ ...change, isEmptied: false, isEmpty: false }]
   // P22: a transaction may list another dropped index meanwhile. That changes the epoch, but not the table's version.
   return {
-    code,
-    args: [encodeSchemaChange({ namespaces: [], tables, ...(level >= TRANSACTIONS_LEVEL && { epoch }) })],
+    code: internalCommands.endBackfill.code,
+    args: [encodeSchemaChange({ namespaces: [], tables, epoch })],
   }
 }
 

@@ -8,7 +8,6 @@ import {
   ITEM_HEADER_SIZE,
   type NumberedItem,
 } from '../../engine/shards/numbered-log.ts'
-import { SHARDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 
 const BATCH_RECORDS = 1_000
@@ -26,8 +25,7 @@ function versionRecord(state: CatalogState): LeaderJob {
     intervalMs: 0,
     *run(pass) {
       const { engineLevel, sharding } = state
-      if (engineLevel >= SHARDS_LEVEL && engineLevel > sharding.head.level)
-        yield* pass.submit(emptyRecordCommand())
+      if (engineLevel > sharding.head.level) yield* pass.submit(emptyRecordCommand())
     },
   }
 }

@@ -422,7 +422,7 @@ export class FakeExecutor implements Executor {
     this.engine.beginEntry(++this.#nowMs)
     const sequence = ++this.#sequence
     this.effects.setAuthor(options.session)
-    const write = decodeCommand(encodeWrite(command, options, ENGINE_LEVEL), 0)
+    const write = decodeCommand(encodeWrite(command, options), 0)
     const reply = this.engine.executeWrite(write, 1, sequence, true)
     this.engine.advanceFloor(1, sequence + 1)
     while (!this.holdsMerges && this.mergeStep());

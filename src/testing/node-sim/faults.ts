@@ -4,7 +4,7 @@
  */
 
 import type { Random } from '../../lib/random.ts'
-import { FIRST_LEVEL } from '../../protocol/cluster-versions.ts'
+import { MINIMUM_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { RaftGroup } from '../../replica/raft-group.ts'
 import { pick, pickIfAny } from '../random-choice.ts'
 import type { SimNetwork } from '../sim/network.ts'
@@ -336,10 +336,10 @@ export class FaultInjector {
     machine.sim.time.jump((random.float() * 2 - 1) * 5_000)
   }
 
-  /** R7: kills the process and upgrades it to the newest version, or downgrades it to the first. */
+  /** R7: kills the process and upgrades it to the newest version, or downgrades it to the previous one. */
   #changeVersion(machine: Machine): void {
     const { engineLevel } = this.#cluster.params
-    machine.version = machine.version < engineLevel ? engineLevel : FIRST_LEVEL
+    machine.version = machine.version < engineLevel ? engineLevel : MINIMUM_LEVEL
     machine.kill()
   }
 

@@ -5,7 +5,6 @@
 
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
-import { FIRST_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { DEFAULT_REPLICAS } from '../../protocol/shards.ts'
 import { DEPARTURE_MS } from '../../replica/shards/placement-reconciler.ts'
@@ -127,7 +126,7 @@ export interface NodeSimParams {
   /** How long one machine is cut off or paused, once in the run; 0 = never. Lock leases expire after 10 s (P18). */
   readonly outageMs: number
 
-  /** R7: the cluster version of the newest binary, and how many machines start with a binary of the first. */
+  /** R7: the cluster version of the newest binary, and how many machines start with the previous release. */
   readonly engineLevel: number
   readonly olderPrograms: number
   /** Mean milliseconds until a machine is restarted with another version; 0 = never. */
@@ -186,7 +185,6 @@ const WITHOUT_FURTHER = {
 }
 export const WITHOUT_LEVELS: Partial<NodeSimParams> = {
   ...WITHOUT_FURTHER,
-  engineLevel: FIRST_LEVEL,
   olderPrograms: 0,
   otherProgramMs: 0,
   scripters: 0,

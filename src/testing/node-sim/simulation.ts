@@ -6,7 +6,7 @@
 import { AssertionError, must } from '../../lib/assert.ts'
 import { isBug } from '../../lib/coded-error.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
-import { FIRST_LEVEL, LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { MINIMUM_LEVEL } from '../../protocol/cluster-versions.ts'
 import { undoAll } from '../patch.ts'
 import { SimNetwork } from '../sim/network.ts'
 import { SimWorld } from '../sim/world.ts'
@@ -301,7 +301,7 @@ class NodeSimulation {
       name,
       params: this.params,
       cluster: this.founders.includes(name) ? this.founders : [...known, name],
-      version: this.machines.length < this.params.olderPrograms ? FIRST_LEVEL : this.params.engineLevel,
+      version: this.machines.length < this.params.olderPrograms ? MINIMUM_LEVEL : this.params.engineLevel,
       onEnd: () => {
         this.ownEnds++
       },
@@ -423,15 +423,8 @@ function lowerLimitsFor(
   )
 }
 
-/** L15: some seeds with transactions stay below the cluster version of layers, where large ones copy their tables. */
 function givenParams(seed: number, { params: given = {} }: NodeSimOptions): Partial<NodeSimParams> {
-  const params = typeof given === 'function' ? given(seed) : given
-  const copiesTables = Boolean(params.transactors) && params.usesLayers === undefined && seed % 4 === 2
-  return {
-    usesLayers: seedUsesLayers(seed),
-    ...(copiesTables && { engineLevel: LAYERS_LEVEL - 1 }),
-    ...params,
-  }
+  return { usesLayers: seedUsesLayers(seed), ...(typeof given === 'function' ? given(seed) : given) }
 }
 
 function sumOf<T>(items: readonly T[], of: (item: T) => number): number {

@@ -3,6 +3,7 @@
  * bootstrap tests. It records every call of the handlers.
  */
 import { must } from '../../lib/assert.ts'
+import { MINIMUM_LEVEL } from '../../protocol/cluster-versions.ts'
 import { type PeerId, peerIdOf } from '../../protocol/members.ts'
 import { openTransport } from '../../transport/transport.ts'
 import type {
@@ -141,7 +142,7 @@ export function helloOf(name: string, boot: string): HelloInfo {
     clusterId: '',
     redisAddress: `${name}:6379`,
     httpAddress: `${name}:8080`,
-    engineLevel: 1,
+    engineLevel: MINIMUM_LEVEL,
     wallMs: 0,
   }
 }
