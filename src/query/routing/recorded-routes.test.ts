@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { pathOfScript, ROUTE_SCRIPTS, recordRoutes } from '../../testing/queries/route-recording.ts'
 
 for (const script of ROUTE_SCRIPTS)
-  test(`P11: writes take the routes in ${script.name}, and encode to the recorded bytes`, async () => {
+  test(`writes take the routes in ${script.name}`, async () => {
     assert.deepEqual(
       (await recordRoutes(script)).split('\n'),
       readFileSync(pathOfScript(script), 'utf8').split('\n'),
