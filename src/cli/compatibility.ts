@@ -51,7 +51,9 @@ function changeText({ change }: ConfigParameter): string {
     return change.hasNoEffect
       ? 'Is accepted and shown, but has no effect'
       : 'Changes this node until it restarts'
-  return change.kind === 'cluster' ? 'Changes the whole cluster permanently' : `Rejected: ${change.why}`
+  if (change.kind === 'cluster') return 'Changes the whole cluster permanently'
+  // An error with Redis' own text does not give the reason, so the page does.
+  return change.literal === null ? 'Rejected, with the reason in the error' : `Rejected: ${change.why}`
 }
 
 /** Lists the commands that have no note, and then the others with theirs. Only Kvorum's own show their syntax. */
