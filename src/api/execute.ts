@@ -200,7 +200,7 @@ export interface NodeStatus {
   readonly counters: Readonly<Record<string, number>>
   /** The meta group, which the fields above describe, and then this node's shards. Empty before bootstrap. */
   readonly groups: readonly GroupStatus[]
-  /** The number of shards in the cluster. Older binaries omit it, so use groupCount(). */
+  /** The number of shards in the cluster. The status of a single group omits it, so use groupCount(). */
   readonly shardCount?: number
 }
 

@@ -64,9 +64,3 @@ test('a time that was given is one for all of it', async (t) => {
   const { end } = await join(t, Array(1_000_000).fill(news('bytes', 1, 2)), 2_000)
   assert.match(end, /^n4 is still catching up and will become a voter automatically\./)
 })
-
-test('a server that does not know WAIT is asked without', async (t) => {
-  const { end, asked } = await join(t, ['-ERR wanted KVORUM NODE LIST | ADD name host:port\r\n', '+OK\r\n'])
-  assert.equal(end, 'joined')
-  assert.equal(asked[1], 'KVORUM NODE ADD n4 n4:9090')
-})

@@ -21,8 +21,6 @@ const OUTAGE_MAX_MS = 30_000
 const RETRY_MS = 500
 /** A "waiting" message is printed after this long. */
 const WAIT_NOTICE_MS = 3_000
-/** A server of an older version does not know WAIT. */
-const UNKNOWN = 'ERR wanted KVORUM NODE '
 
 export interface NewMember {
   readonly name: string
@@ -73,10 +71,6 @@ async function pollJoin(
 ): Promise<void> {
   for (;;) {
     const reply = await connection.send(['KVORUM', ...words, 'WAIT', PROGRESS_INTERVAL_MS])
-    if (reply.kind === 'error' && reply.text.startsWith(UNKNOWN)) {
-      await connection.command('KVORUM', ...words)
-      return
-    }
     if (reply.kind === 'error') throw new ReplyError(reply.text)
     if (reply.kind !== 'array') return
     onProgress(reply.items)

@@ -27,8 +27,7 @@ export interface ConsoleSession {
   readonly lookTicket: string
   /** '' if the node does not recognize the page's address as its own; a handover then leads to the login. */
   readonly handoverTicket: string
-  /** Absent if an older binary answers, as it can behind a load balancer. */
-  readonly urls?: ConnectionUrls
+  readonly urls: ConnectionUrls
 }
 
 /** How the account's clients reach the node. The URLs contain no password. */
@@ -43,11 +42,11 @@ export interface PollResponse {
   readonly node: string
   readonly clusterId: string
   readonly isReady: boolean
-  /** The members that a page could reach if this node served it now. Older versions omit it. */
+  /** The members that a page could reach if this node served it now. The previous release omits it. */
   readonly members?: readonly MemberOrigin[]
   /** null for an account that may not run INFO. */
   readonly figures: ConsoleMetrics | null
-  /** null for an account that may run neither INFO nor KVORUM BACKUP. Older versions omit it. */
+  /** null for an account that may run neither INFO nor KVORUM BACKUP. The previous release omits it. */
   readonly backups?: BackupStatus | null
 }
 
@@ -73,8 +72,7 @@ export interface ConsoleGroupMetrics {
   readonly lag: number
   readonly storeBytes: number
   readonly logBytes: number
-  /** Older versions omit it. */
-  readonly cache?: ConsoleCacheMetrics
+  readonly cache: ConsoleCacheMetrics
 }
 
 /** As in api/cache-status.ts. */
@@ -106,13 +104,13 @@ export interface ConsoleMetrics {
   /** Why the node is not ready, and its warnings. */
   readonly reasons: readonly string[]
   readonly keyspace: readonly { readonly database: number; readonly keys: number }[]
-  /** The number of keys in each shard that the node serves as Redis Cluster. Older versions omit it. */
-  readonly shardKeys?: readonly number[]
+  /** The number of keys in each shard that the node serves as Redis Cluster. */
+  readonly shardKeys: readonly number[]
   readonly peers: readonly ConsolePeerMetrics[]
-  /** The meta group and then the node's shards. Absent from binaries that do not support shards. */
-  readonly groups?: readonly ConsoleGroupMetrics[]
-  /** Absent or null without shards. */
-  readonly placement?: PlacementReport | null
+  /** The meta group and then the node's shards. */
+  readonly groups: readonly ConsoleGroupMetrics[]
+  /** null without shards. */
+  readonly placement: PlacementReport | null
   readonly freeBytes: number | null
   readonly tableBytes: number
   readonly logBytes: number
@@ -120,10 +118,7 @@ export interface ConsoleMetrics {
   readonly clients: number
   /** Counts since the node started, by the buckets of lib/histogram.ts. */
   readonly durations: Readonly<Record<Timed, readonly number[]>>
-  /** Older versions omit it. */
-  readonly slots?: readonly ConsoleSlotMetrics[]
-  /** Only a page of an older version reads it, which polls this node during a rolling upgrade. */
-  readonly backups: object
+  readonly slots: readonly ConsoleSlotMetrics[]
 }
 
 export interface ListedBackup {

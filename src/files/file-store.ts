@@ -13,7 +13,6 @@ import type {
 } from '../api/files.ts'
 import type { OwnCommand } from '../api/group.ts'
 import type { Random } from '../lib/random.ts'
-import { FILES_LEVEL } from '../protocol/cluster-versions.ts'
 import { redactFailure } from '../query/authorization.ts'
 import { denialNoteOf, type Impersonation, impersonation, lookUpImpersonated } from '../query/execute-as.ts'
 import type { QueryHost } from '../query/host.ts'
@@ -56,11 +55,10 @@ export class FileStore implements FileService {
       submit: (group, command) => this.#homes.submit(group, command, () => {}),
       clock: host.clock,
       newId: () => `${LOWEST_ID + (BigInt(`0x${random.bytes(16).toString('hex')}`) % (9n * LOWEST_ID))}`,
-      sendChunk: (group, command, isWanted, done) =>
-        this.#whenSupported(done, () => {
-          this.#queue.push({ group, command, isWanted, done })
-          this.#sendChunks()
-        }),
+      sendChunk: (group, command, isWanted, done) => {
+        this.#queue.push({ group, command, isWanted, done })
+        this.#sendChunks()
+      },
     }
   }
 
@@ -74,17 +72,6 @@ export class FileStore implements FileService {
 
   usableParts(preview: UploadPreview, options: ExecuteOptions, done: (usable: UsableParts) => void): void {
     findUsableParts(this.#host, preview, options, (usable) => this.#host.clock.defer(() => done(usable)))
-  }
-
-  /** R7: this node may lag, so the cluster version is too low only if it still is after a barrier. */
-  #whenSupported(fail: WriteDone, then: () => void): void {
-    const { group, clock } = this.#host
-    if (group.state.engineLevel >= FILES_LEVEL) return then()
-    group.readBarrier(group.ownReadOptions('linearizable'), (code) =>
-      clock.defer(() =>
-        group.state.engineLevel >= FILES_LEVEL ? then() : fail(refusal(code ?? 'UPGRADING')),
-      ),
-    )
   }
 
   #sendChunks(): void {

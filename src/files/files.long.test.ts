@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import type { Upload } from '../api/files.ts'
 import { STAGED_FILE_TTL_MS } from '../engine/files/commands.ts'
 import { must } from '../lib/assert.ts'
-import { FILES_LEVEL, LAYERS_LEVEL } from '../protocol/cluster-versions.ts'
+import { FILES_LEVEL } from '../protocol/cluster-versions.ts'
 import { limits } from '../protocol/limits.ts'
 import { fileRefText } from '../sql/types/file-ref.ts'
 import { LOW_ROW_LIMIT, lowerLockLimits, lowerRowLimit } from '../testing/node-sim/transactions/row-limit.ts'
@@ -284,21 +284,16 @@ test('a rewrite keeps the files of its table, and a copy of the table is refused
 
 const series = (count: number): string => `generate_series(2, ${count + 1})`
 
-test('a table that has an uploaded file is not copied for a large transaction', (t) => {
+test('a large transaction keeps the uploaded files of its table', (t) => {
   t.after(lowerRowLimit())
-  for (const version of [LAYERS_LEVEL - 1, LAYERS_LEVEL]) {
-    const cluster = new FileCluster({ names: ['n1'], versions: { n1: version } })
-    cluster.dialect = 'postgres'
-    cluster.rows(`CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents SELECT ${series(LOW_ROW_LIMIT + 1)};
+  const cluster = new FileCluster({ names: ['n1'] })
+  cluster.dialect = 'postgres'
+  cluster.rows(`CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents SELECT ${series(LOW_ROW_LIMIT + 1)};
       CREATE TABLE docs (id INT PRIMARY KEY, a FILE, parent INT REFERENCES parents ON DELETE CASCADE)`)
-    assert.equal(cluster.send(INSERT, { a: 'x' }), 'ok')
-    assert.equal(
-      cluster.send(`INSERT INTO docs (id) SELECT ${series(LOW_ROW_LIMIT + 1)}`),
-      version < LAYERS_LEVEL ? 'FILE_IN_LARGE_TRANSACTION' : 'ok',
-    )
-    assert.equal(cluster.send('DELETE FROM parents WHERE id > 0'), 'ok')
-    assert.equal(cluster.download('docs', cluster.ref('SELECT a FROM docs WHERE id = 1')), 'x')
-  }
+  assert.equal(cluster.send(INSERT, { a: 'x' }), 'ok')
+  assert.equal(cluster.send(`INSERT INTO docs (id) SELECT ${series(LOW_ROW_LIMIT + 1)}`), 'ok')
+  assert.equal(cluster.send('DELETE FROM parents WHERE id > 0'), 'ok')
+  assert.equal(cluster.download('docs', cluster.ref('SELECT a FROM docs WHERE id = 1')), 'x')
 })
 
 test('O16: a large commit links and releases uploaded files', (t) => {
@@ -369,15 +364,6 @@ test('a dropped column and a purged user lose their files in several batches, an
   assert.equal(cluster.recordsAfter().length, 261 * ONE_FILE.length)
   cluster.rows('DROP USER ann PURGE')
   assert.equal(cluster.recordsAfter(4_000), ONE_FILE)
-})
-
-test('below its cluster version an upload is refused, and any reference is plain text', () => {
-  const cluster = new FileCluster({ names: ['n1'], versions: { n1: FILES_LEVEL - 1 } })
-  cluster.rows(`CREATE TABLE docs ${COLUMNS}`)
-  assert.equal(cluster.send(INSERT, { a: 'x' }), 'UPGRADING')
-  cluster.rows('INSERT INTO docs (id, a) VALUES (1, $1)', EXTERNAL.replace('123', '1'.repeat(30)))
-  cluster.rows('DROP TABLE docs')
-  assert.equal(cluster.recordsAfter(0), '')
 })
 
 test('references that an earlier version stored can be read, copied, rewritten and replaced after the upgrade', () => {

@@ -1,7 +1,6 @@
 /** The corrections of JSON in the `classic` dialect, and its view of jsonb and array columns. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { POSTGRES_LEVEL } from '../protocol/cluster-versions.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
 
@@ -57,14 +56,6 @@ test('P1: ARRAY[…] passed to a JSON function or operator is not an embedding',
     "SELECT doc ?& ARRAY['a', 'b'], doc #>> ARRAY['b'], JSONB_SET(doc, ARRAY['a'], '0') FROM t WHERE id = 1":
       [true, '2', '{"a":0, "b":2}'],
     'SELECT L2_DISTANCE(ARRAY[0, 3], ARRAY[4, 0])': [5],
-  })
-})
-
-test('the corrections wait for their cluster version', async () => {
-  await assertAnswers(await withDocuments(new SqlNode({ engineLevel: POSTGRES_LEVEL - 1 })), {
-    'SELECT COUNT(DISTINCT doc) FROM t': [4],
-    "SELECT id FROM t WHERE doc = '9.0'": [],
-    'SELECT TO_JSON(ARRAY[16777217])': ['[16777216]'],
   })
 })
 

@@ -1,7 +1,6 @@
 /** Tests that live queries, definitions and transactions refuse the query features that they lack, each by its name. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TRANSACTIONS_LEVEL } from '../protocol/cluster-versions.ts'
 import { LiveNode } from '../testing/live/live-node.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
 
@@ -48,17 +47,6 @@ test('a live query names the feature that it cannot have', async () => {
     /a locking clause in a live query/,
   )
   await assert.rejects(node.rows('SUBSCRIBE TO a WHERE id IN (TABLE b)'), /a subquery in a live query/)
-})
-
-test('before the upgrade, a transaction or batch names the feature that it cannot have', async () => {
-  const node = await withTables(new SqlNode({ engineLevel: TRANSACTIONS_LEVEL - 1 }))
-  const insert = 'INSERT INTO target VALUES (1)'
-  for (const [name, query] of FEATURES) {
-    await assertRefused(node, `BEGIN; ${insert}; ${query}; COMMIT`, `${name} in a transaction`)
-    const batch = [insert, query].map((text) => ({ text, parameters: [] }))
-    await assertRefused(node, '', `${name} in a transaction`, { batch })
-  }
-  assert.deepEqual(await node.rows('TABLE target'), [])
 })
 
 test('a query or a definition names the feature that it cannot have', async () => {

@@ -1,7 +1,6 @@
 /** Tests of cidr, macaddr, money, point, timetz and xml where PostgreSQL cannot be the reference (F47). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { SCALAR_TYPES_LEVEL } from '../protocol/cluster-versions.ts'
 import { LocalSession, runAll } from '../testing/postgres/local-session.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
 
@@ -10,24 +9,8 @@ async function cellsOf(session: LocalSession, text: string): Promise<string> {
   return 'error' in answer ? `${answer.error.C} ${answer.error.M}` : answer.rows.flat().join('|')
 }
 
-test('F47: the types and their functions are refused until the cluster is upgraded', async () => {
-  const node = new SqlNode({ engineLevel: SCALAR_TYPES_LEVEL - 1 })
-  const session = new LocalSession(node)
-  const statements = [
-    ...'cidr macaddr macaddr8 money point timetz xml[]'
-      .split(' ')
-      .map((type, at) => `CREATE TABLE t${at} (a ${type})`),
-    ...["network('::1')", 'point(1, 2)', 'money(1)', 'current_time', "time '10:00' AT TIME ZONE 'UTC'"]
-      .concat("XMLPARSE(CONTENT 'a')", "'a' IS DOCUMENT", "xml_is_well_formed('a')", "xmlagg('a')")
-      .map((value, at) => `CREATE VIEW v${at} AS SELECT (${value})::text AS a`),
-  ]
-  for (const text of statements) assert.equal(await runAll(session, text), '0A000', text)
-  node.executor.engine.raiseLevel(SCALAR_TYPES_LEVEL)
-  for (const text of statements) assert.equal(await runAll(session, text), '', text)
-})
-
 test("F47: a database's own types and functions of these names keep their meaning", async () => {
-  const node = new SqlNode({ engineLevel: SCALAR_TYPES_LEVEL - 1 })
+  const node = new SqlNode()
   const session = new LocalSession(node)
   const setup = `CREATE DOMAIN money AS numeric(8, 3); CREATE TYPE xml AS ENUM ('a');
     CREATE TABLE point (x int, y int); INSERT INTO point VALUES (1, 2);
@@ -40,7 +23,6 @@ test("F47: a database's own types and functions of these names keep their meanin
     FROM t, v, point`
   const expected = '1.000|2.000|3.000|f|2|own'
   assert.equal(await cellsOf(session, query), expected)
-  node.executor.engine.raiseLevel(SCALAR_TYPES_LEVEL)
   const later = new LocalSession(node)
   assert.equal(await cellsOf(later, `${query} WHERE true`), expected)
   assert.equal(

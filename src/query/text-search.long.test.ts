@@ -2,13 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EXTENDED_TYPES_LEVEL } from '../protocol/cluster-versions.ts'
 import { CostLimitExceeded, CostMeter } from '../protocol/cost-meter.ts'
 import { atOnce } from '../sql/expression/long-calls.ts'
 import { vectorOf } from '../sql/functions/postgres/text-search/documents.ts'
 import { searchObject } from '../sql/functions/postgres/text-search/search-objects.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
-import { SqlNode } from '../testing/queries/sql-node.ts'
 
 /** The cells of the result, or the SQLSTATE. */
 async function run(session: LocalSession, text: string): Promise<string | undefined> {
@@ -44,17 +42,6 @@ test('documents and headlines have limited lengths', async () => {
     await run(session, `SELECT ts_headline(repeat('x ', 20000), 'x'::tsquery, ${options})`),
     '54000',
   )
-})
-
-test('an older cluster refuses configurations and vectors', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: EXTENDED_TYPES_LEVEL - 1 }))
-  for (const text of [
-    'CREATE TABLE a (config regconfig)',
-    'CREATE TABLE b AS SELECT get_current_ts_config()',
-    "CREATE TABLE c AS SELECT dictionaries FROM ts_debug('a')",
-    "CREATE VIEW d AS SELECT to_tsvector('a')",
-  ])
-    assert.equal(await run(session, text), '0A000', text)
 })
 
 test('a built-in trigger works in the copy of a database, and reports its misuse', async () => {

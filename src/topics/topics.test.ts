@@ -6,7 +6,6 @@ import { commandRow } from '../engine/commands/command-table.ts'
 import { decodeMessage, type TopicMessage } from '../engine/topics/messages.ts'
 import { messageRange, topicRange } from '../engine/topics/topic-keys.ts'
 import { must } from '../lib/assert.ts'
-import { LAYERS_LEVEL, TOPICS_LEVEL } from '../protocol/cluster-versions.ts'
 import { limits } from '../protocol/limits.ts'
 import { topicRetention } from '../services/jobs/topic-retention.ts'
 import { runLeaderJobs } from '../testing/leader-jobs.ts'
@@ -109,7 +108,7 @@ test("the statements answer with KalamDB's messages, and are audited", async () 
   assert.deepEqual(audited.flat().sort(), ['ALTER_TOPIC', 'CLEAR_TOPIC', 'CREATE_TOPIC', 'DROP_TOPIC'])
 })
 
-test('only administrators manage topics, and only from their cluster version on', async () => {
+test('only administrators manage topics', async () => {
   const node = await classic('CREATE TABLE t (id INT PRIMARY KEY, v INT)')
   await node.rows(sources('t', 'WHERE v > 0'))
   const { principal } = new TestAccount('worker', 'service')
@@ -121,7 +120,6 @@ test('only administrators manage topics, and only from their cluster version on'
     'ALTER TABLE t DROP COLUMN v CASCADE',
   ])
     assert.match(await node.message(text, principal), /Admin privileges.*TOPIC/, text)
-  assert.equal(await new SqlNode({ engineLevel: TOPICS_LEVEL - 1 }).message('CREATE TOPIC x'), 'UPGRADING')
 })
 
 test('Q20: the bytes of a payload and a key are frozen', async () => {
@@ -248,14 +246,8 @@ test('a topic moves and goes with its namespace', async () => {
   assert.equal(await names(), 'default.feed')
 })
 
-test('Q20: what would change rows without messages is refused', async (t) => {
-  t.after(lowerRowLimit())
+test('Q20: what would change rows without messages is refused', async () => {
   const session = await postgres(sources('t'), 'INSERT INTO t VALUES (0, 0)')
-  const load = `INSERT INTO t SELECT n, n FROM generate_series(1, ${LOW_ROW_LIMIT + 1}) n`
-  // L15: a copy has no messages.
-  const old = new LocalSession(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }))
-  const setup = ['CREATE TOPIC feed', 'CREATE TABLE t (id int PRIMARY KEY, v int)', sources('t')]
-  assert.match(await run(old, ...setup, load), /^0A000 a large transaction/)
   assert.match(await run(session, 'ALTER TABLE t ALTER v TYPE text'), /^0A000 a table rewrite/)
   assert.match(
     await run(session, 'BEGIN', 'DELETE FROM t', 'TRUNCATE t'),

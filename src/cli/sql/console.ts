@@ -103,9 +103,7 @@ export class SqlConsole implements MetaHost {
 
   /** Runs the unfinished transaction that `reader` has, if any, and keeps it open. Returns the exit status. */
   async openTransaction(reader: StatementReader): Promise<number> {
-    if (!reader.isInTransaction) return exitCodes.ok
-    const isPossible = this.session.transaction !== null || (await this.session.hasTransactions())
-    return isPossible ? this.#runAll(reader.split(), () => '') : exitCodes.ok
+    return reader.isInTransaction ? this.#runAll(reader.split(), () => '') : exitCodes.ok
   }
 
   async #runAll(chunks: readonly SqlChunk[], before: () => string): Promise<number> {

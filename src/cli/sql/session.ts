@@ -49,7 +49,6 @@ export class SqlSession {
   transaction: ShellTransaction | null = null
   /** KalamDB's JSON has null for NaN and the infinities. */
   printsKalamJson = (): boolean => false
-  #hasTransactions = false
 
   /** `trace` receives the server and the result of each attempt. */
   constructor(servers: readonly SqlServer[], timeouts: SqlTimeouts, trace: (text: string) => void) {
@@ -78,12 +77,6 @@ export class SqlSession {
       this.namespace = SWITCHED.exec(message)?.[1] ?? this.namespace
     }
     return response
-  }
-
-  /** Whether the cluster can keep a transaction open. An older one needs all of it in one request. */
-  async hasTransactions(): Promise<boolean> {
-    this.#hasTransactions ||= (await this.#askAlone('BEGIN; ROLLBACK', true)).status === 200
-    return this.#hasTransactions
   }
 
   /** Returns false if no transaction is open. */
@@ -149,7 +142,6 @@ export class SqlSession {
 
   #bodyOf(sql: string, transaction: string | undefined): string {
     const { dialect, database } = this
-    // Older nodes refuse these fields.
     const choice = dialect === 'postgres' ? { dialect, database } : {}
     return JSON.stringify({ sql, namespace_id: this.namespace, ...choice, transaction })
   }

@@ -55,29 +55,6 @@ test('a key that was detached from its lease keeps the lock, even against the cl
   assert.notEqual(await client.tryLock('job', { ttlMs }), undefined)
 })
 
-for (const [name, answer] of [
-  [
-    'an older cluster',
-    () => Response.json({ code: 'UPGRADING', effect: 'none', retryable: true }, { status: 503 }),
-  ],
-  ['an older node', () => Response.json({ code: 'NOT_FOUND' }, { status: 404 })],
-  ['a proxy that refuses the route', () => new Response('Forbidden', { status: 403 })],
-] as const) {
-  test(`${name} is asked once, and then gets a grant and a put`, async (t) => {
-    const { client, state, waiters } = await open(t)
-    state.onJoin = async () => answer()
-    for (let round = 0; round < 2; round++) {
-      const lock = await client.lock('job', { ttlMs })
-      assert.equal(await waiters(), 1)
-      await lock.release()
-    }
-    assert.deepEqual(
-      state.paths.filter((path) => path === '/v1/locks' || path === '/v1/leases'),
-      ['/v1/locks', '/v1/leases', '/v1/leases'],
-    )
-  })
-}
-
 for (const code of ['ABORTED', 'CLOSED']) {
   test(`a call that ends with ${code} while its response is on the way leaves the queue first`, async (t) => {
     const { client, state, waiters } = await open(t)

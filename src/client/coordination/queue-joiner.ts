@@ -1,6 +1,6 @@
 /**
- * Queue joiner: adds a waiter to a lock queue (lock-queue.ts). From cluster version 11 that is one write, which also
- * reports whether the queue was empty. Older clusters need a lease grant and a put.
+ * Queue joiner: adds a waiter to a lock queue (lock-queue.ts). That is one write, which also
+ * reports whether the queue was empty.
  */
 import { valueJson } from '../keys/entry.ts'
 import { keyJson } from '../keys/key.ts'
@@ -14,8 +14,6 @@ import { Lease, type LeaseOptions, RELEASE_TIMEOUT_MS, revokeLease, stopwatch, t
 
 /** The reused key was detached from its lease and still exists, or the lease expired before its response arrived. */
 const UNUSABLE = ['PRECONDITION_FAILED', 'LEASE_GONE']
-/** How long a cluster that lacks the route is not asked again. */
-const FALLBACK_MS = 10_000
 /** How long an aborted call waits for the response, which has the id of the lease to revoke. */
 const ABORT_GRACE_MS = 500
 /** A write whose outcome is unknown is applied within this time, or never (docs/guides/retries.md). */
@@ -46,7 +44,6 @@ export class QueueJoiner {
   #waiterId = randomId()
   /** The keys with that id that may exist. */
   readonly #keysInUse = new Set<string>()
-  #fallbackUntilMs = 0
 
   constructor(link: Link) {
     this.#link = link
@@ -54,16 +51,13 @@ export class QueueJoiner {
 
   /** Returns undefined if the caller must join with a lease grant and a put instead. */
   async join(prefix: string, request: JoinRequest): Promise<Waiter | undefined> {
-    if (performance.now() < this.#fallbackUntilMs) return undefined
     const joining = this.#join(this.#takeKey(prefix), request)
     const unregister = this.#link.beforeClosing(() => settledWithin(joining, RELEASE_TIMEOUT_MS))
     try {
       return await joining
     } catch (error) {
       this.#changeWaiterId()
-      if (!(error instanceof KvorumError)) throw error
-      if (isUnsupported(error)) this.#fallbackUntilMs = performance.now() + FALLBACK_MS
-      else if (!UNUSABLE.includes(error.code)) throw error
+      if (!(error instanceof KvorumError) || !UNUSABLE.includes(error.code)) throw error
       return undefined
     } finally {
       unregister()
@@ -80,10 +74,7 @@ export class QueueJoiner {
     let reply: { lease: number; alone: boolean } | undefined
     try {
       const options: CallOptions = { signal: grace?.signal ?? request.signal, timeoutMs: request.timeoutMs }
-      reply = await link.ask<NonNullable<typeof reply>>(
-        { path, body, kind: 'once', finalError: 'UPGRADING' },
-        options,
-      )
+      reply = await link.ask<NonNullable<typeof reply>>({ path, body, kind: 'once' }, options)
       const onReleased = (isRevoked: boolean): void => {
         if (isRevoked) this.#keysInUse.delete(key)
         else this.#changeWaiterId()
@@ -93,9 +84,7 @@ export class QueueJoiner {
     } catch (error) {
       if (reply !== undefined)
         await revokeLease(link, reply.lease, { timeoutMs: RELEASE_TIMEOUT_MS }).catch(() => {})
-      // Nodes that lack the route may not report an outcome.
-      else if (error instanceof KvorumError && error.outcome !== 'none' && error.code !== 'NOT_FOUND')
-        withdraw(link, key, ttlMs)
+      else if (error instanceof KvorumError && error.outcome !== 'none') withdraw(link, key, ttlMs)
       throw error
     } finally {
       grace?.cancel()
@@ -114,13 +103,6 @@ export class QueueJoiner {
     this.#waiterId = randomId()
     this.#keysInUse.clear()
   }
-}
-
-/** The answer of an older node, an older cluster, or a proxy that passes only the routes that it knows. */
-function isUnsupported({ code, details }: KvorumError): boolean {
-  return (
-    code === 'NOT_FOUND' || code === 'UPGRADING' || (code === 'BAD_ANSWER' && Number(details.status) < 500)
-  )
 }
 
 /** A signal that aborts ABORT_GRACE_MS after `signal`. */

@@ -76,7 +76,7 @@ export function refusalIn(url: string, status: number, text: string): KvorumErro
     const facts = { outcome: body.effect ?? 'unknown', retryable: isTransient || body.retryable === true }
     return new KvorumError(body.code, message, { ...facts, details: { ...body } })
   }
-  // Only the node knows the outcome. A proxy may have forwarded the request, and older nodes omit it.
+  // Only the node knows the outcome. A proxy may have forwarded the request.
   if (typeof body?.error?.code !== 'string') {
     const message = `${url} returned status ${status}, and the response is not from a Kvorum node`
     return new KvorumError('BAD_ANSWER', message, {
@@ -85,9 +85,7 @@ export function refusalIn(url: string, status: number, text: string): KvorumErro
       details: { status },
     })
   }
-  // An invalid body is refused before any statement runs. The error of a statement has its text in `details`.
-  const isUnread = body.error.code === 'INVALID_INPUT' && !('details' in body.error)
-  const { code, message, effect = isUnread ? 'none' : 'unknown' } = body.error
+  const { code, message, effect = 'unknown' } = body.error
   return new KvorumError(code, message, { outcome: effect, retryable: isTransient, details: body.error })
 }
 

@@ -23,8 +23,6 @@ export interface LinkRequest extends RawRequest {
   readonly address?: string
   /** Applies if neither the client nor the call sets a timeout. */
   readonly timeoutMs?: number
-  /** A temporary error that is not retried, because the caller has an alternative. */
-  readonly finalError?: string
   /** The request releases something in the cluster, so it is sent even if the client is closed. */
   readonly isCleanup?: boolean
   /** Replaces JSON.parse() for a successful response. */
@@ -138,8 +136,7 @@ export class Link {
           : send(this.#authorization))
         return result instanceof KvorumError ? result : answerOf(address, request, result)
       },
-      shouldRetry: ({ retryable, code }) =>
-        retryable && code !== request.finalError && !PERSISTENT_ERRORS.includes(code),
+      shouldRetry: ({ retryable, code }) => retryable && !PERSISTENT_ERRORS.includes(code),
       beforeRetry: (failure, address) => {
         this.retries(failure, address)
         return this.nodes.pause(failures.count, call.signal)

@@ -24,7 +24,7 @@ class ScriptedNode {
   readonly sockets: WebSocket[] = []
   address = ''
   upgrades = 0
-  greeting = '0 200 {"slots":true}\n'
+  readonly greeting = '0 200 {"slots":true}\n'
   onCall = (socket: WebSocket, id: string, _rest: string): void => socket.send(`${id} 200 "socket"\n`)
   /** Replaces the handshake. */
   onUpgrade: ((socket: Socket) => void) | null = null
@@ -149,15 +149,6 @@ describe('R13, R16: a write', () => {
     assert.deepEqual(node.keys.slice(0, 3), [`${slot}1`, `${slot}2`, `${slot}2`])
     assert.match(node.keys[3] ?? '', /^kvorum-slot:\w+:1$/)
     assert.notEqual(node.keys[3], node.keys[0])
-  })
-
-  test('has an ordinary key while the cluster has no slots', async (t) => {
-    const node = await ScriptedNode.start(t)
-    node.greeting = '0 200 {"slots":false}\n'
-    const link = node.link()
-    await link.ask(READ)
-    await link.ask(WRITE)
-    assert.match(node.keys[0] ?? '', /^[0-9a-f]{32}$/)
   })
 
   test('without a key is repeated only if the node said that it did not start it', async (t) => {

@@ -56,7 +56,7 @@ interface Call {
 }
 
 export class MultiplexedConnection {
-  /** Undefined until the cluster supports slots. */
+  /** Undefined until the node has greeted. */
   slots: Slots | undefined
   isOpen = false
   /** When the node last sent something. */
@@ -183,7 +183,7 @@ export class MultiplexedConnection {
     if (head === undefined) return this.#end()
     const text = line.slice(head.length)
     if (id === '0')
-      return status === '200' ? this.#greeted(text) : this.#end(status === '503' ? 'unsent' : 'lost')
+      return status === '200' ? this.#greeted() : this.#end(status === '503' ? 'unsent' : 'lost')
     const call = this.#sent.get(Number(id))
     if (call === undefined) return this.#end()
     call.parts += text
@@ -196,8 +196,8 @@ export class MultiplexedConnection {
     )
   }
 
-  #greeted(greeting: string): void {
-    if (greeting.includes('"slots":true')) this.slots ??= new Slots()
+  #greeted(): void {
+    this.slots ??= new Slots()
     clearTimeout(this.#timer)
     if (!this.isOpen) this.#onOpened(true)
     this.isOpen = true

@@ -4,7 +4,7 @@ import { KvorumError } from './error.ts'
 export interface SubscriptionRequest {
   /** The path of the HTTP request, with its query string. */
   readonly path: string
-  /** The path for an older node, which rejects a parameter of `path` that it does not know. */
+  /** The path for a node of the previous release, which rejects a parameter of `path` that it does not know. */
   readonly olderPath?: string
   /** The same request as a WebSocket message in JSON. `id` is already JSON-encoded. */
   message(id: string): string

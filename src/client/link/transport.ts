@@ -74,7 +74,7 @@ export class Transport {
     this.#connections.close()
   }
 
-  /** Returns undefined unless the cluster is known to support slots. */
+  /** Returns undefined unless a connection to the node has been open. */
   takeSlot(address: string): SlotLease | undefined {
     return this.#connections.at(address)?.slots?.take()
   }

@@ -59,25 +59,6 @@ test('each statement has its own rows, count and columns', async () => {
   assert.deepEqual([both, both.count], [[{ name: 'a' }], 2])
 })
 
-test('a node without batches refuses clearly, and the outcome is none unless an earlier attempt was lost', async () => {
-  // Such a node does not report the effect of a request.
-  const message = 'bad request: a member of the body is "statements"; wanted sql, params, namespace_id'
-  let losses = 0
-  const older = await connect(addresses, {
-    ...OPTIONS,
-    fetch: async (url, init) => {
-      if (!String(url).includes('/sql')) return fetch(url, init)
-      if (losses-- > 0) throw new Error('The response was lost')
-      return Response.json({ status: 'error', error: { code: 'INVALID_INPUT', message } }, { status: 400 })
-    },
-  })
-  for (const outcome of ['none', 'unknown']) {
-    losses = outcome === 'none' ? 0 : 1
-    await assert.rejects(older.batch(['DELETE FROM t']), { message: /does not support batch/, outcome })
-  }
-  await older.close()
-})
-
 test('concurrent transfers are atomic and applied once, through lost responses and a leader kill', async () => {
   await db.query(
     'CREATE TABLE accounts (id INT PRIMARY KEY, n INT); INSERT INTO accounts VALUES (1, 0), (2, 0)',

@@ -4,9 +4,7 @@ import { after, before, test } from 'node:test'
 import { WebSocket } from 'undici'
 import type { TestCluster } from '../../testing/processes/cluster.ts'
 import { openSharedCluster } from '../../testing/processes/shared-cluster.ts'
-import type { Subscriptions } from '../link/subscriptions.ts'
 import { type Client, connect, sql } from '../web.ts'
-import { live } from './live.ts'
 
 const ROW = {
   id: 1,
@@ -78,28 +76,6 @@ for (const webSocket of [true, false]) {
     }
   })
 }
-
-test('P1: a node that does not know the dialect fails the call', async (t) => {
-  const message =
-    'a field name in the body is "dialect"; expected one of sql, params, statements, namespace_id'
-  const refusal = { status: 'error', error: { code: 'INVALID_INPUT', message } }
-  const older = await connect(url, {
-    dialect: 'postgres',
-    fetch: async (to, init) =>
-      to.includes('/sql') ? Response.json(refusal, { status: 400 }) : fetch(to, init),
-  })
-  t.after(() => older.close())
-  await assert.rejects(older.sql`SELECT 1`, /does not support the dialect postgres/)
-  const ignoring = {
-    async *follow() {
-      yield { type: 'subscription_ack', schema: [] }
-    },
-  } as unknown as Subscriptions
-  await assert.rejects(
-    live(ignoring, 'TABLE t', { dialect: 'postgres' }).next(),
-    /does not support the dialect/,
-  )
-})
 
 test('F3: a query or batch whose function writes is sent again with a key', async () => {
   await db.query(`CREATE TABLE calls (id serial);

@@ -1,6 +1,7 @@
 /** Tests of the live store's restarts, notifications and lifetime, against scripted nodes. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { REFUSE_MILLISECONDS } from '../../protocol/milliseconds.ts'
 import { ScriptedLive } from '../../testing/clients/scripted-live.ts'
 import { until } from '../../testing/processes/wait.ts'
 
@@ -16,6 +17,21 @@ function observe(t: TestContext, nodes: ScriptedLive) {
   )
   return { store, seen, shows: (ids: string) => until(ids, () => seen.at(-1) === ids) }
 }
+
+test('a node of the previous release is asked without the option that it does not know', async (t) => {
+  const nodes = new ScriptedLive()
+  const detail = `a parameter is "${REFUSE_MILLISECONDS}"; wanted from, restart, sql`
+  nodes.respond = ({ searchParams }) =>
+    searchParams.has(REFUSE_MILLISECONDS)
+      ? Response.json({ code: 'BAD_REQUEST', detail }, { status: 400 })
+      : undefined
+  const store = nodes.client.liveStore({ text: 'SELECT * FROM t WHERE n < $1', params: [1_700_000_000_000] })
+  t.after(store.subscribe(() => {}))
+  const stream = await nodes.stream(0)
+  assert.equal(stream.url.searchParams.get('restart'), 'true')
+  stream.start(1)
+  await until('the row', () => store.getSnapshot().rows.length === 1)
+})
 
 test('a restart stays at its node, never shows no rows, and keeps those that have not changed', async (t) => {
   const retries: unknown[] = []
@@ -59,16 +75,6 @@ test('a query that keeps failing after its first messages is retried with backof
   await nodes.stream(0)
   // Only a pause draws a random number. There is none until the third failure.
   assert.equal(random.mock.callCount(), 4)
-})
-
-test('a node that does not know the option restart is asked without it', async (t) => {
-  const nodes = new ScriptedLive()
-  const detail = 'a parameter is "restart"; wanted from, sql'
-  nodes.respond = ({ searchParams }) =>
-    searchParams.has('restart') ? Response.json({ code: 'BAD_REQUEST', detail }, { status: 400 }) : undefined
-  const { shows } = observe(t, nodes)
-  ;(await nodes.stream(0)).start(1)
-  await shows('1')
 })
 
 test('subscribers share one query, which ends with the last of them and can start again', async () => {

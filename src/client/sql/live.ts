@@ -8,7 +8,7 @@ import { endingWith, Scope } from '../link/scope.ts'
 import type { SubscriptionRequest } from '../link/subscription.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import { type Column, type ColumnJson, columnsOf, parseRows, rowOf } from './cells.ts'
-import { contextOf, type StatementOptions, unsupported } from './options.ts'
+import { contextOf, type StatementOptions } from './options.ts'
 import { partsOf, type Query, type QueryParts } from './statement.ts'
 
 /** Options for a live query. */
@@ -52,7 +52,6 @@ type SchemaJson = readonly (ColumnJson & { readonly flags?: readonly string[] })
 interface MessageJson {
   readonly type: 'subscription_ack' | 'initial_data_batch' | 'change'
   readonly schema?: SchemaJson
-  readonly dialect?: string
   readonly batch_control?: { readonly status: string; readonly last_seq_id?: number }
   readonly change_type?: 'insert' | 'update' | 'delete'
   readonly rows?: readonly RowJson[]
@@ -136,22 +135,21 @@ class LiveReader {
     this.#first = this.#from ? null : []
     const position = this.#from === undefined ? { last_rows: this.#options.lastRows } : { from: this.#from }
     // Under a policy, only a restart can tell a client which rows it has lost while it was disconnected.
-    const newer = { restart: true, ...(hasMilliseconds && { [REFUSE_MILLISECONDS]: true }) }
-    const options = { ...position, ...newer }
+    const known = { ...position, restart: true }
+    const options = { ...known, ...(hasMilliseconds && { [REFUSE_MILLISECONDS]: true }) }
     const members = `"params":${params},${JSON.stringify({ sql: text, ...context, options }).slice(1, -1)}`
     const given = params === '[]' ? undefined : params
-    const path = `/v1/live?${queryOf({ sql: text, ...context, params: given, ...position })}`
+    const pathOf = (flags: typeof known): string =>
+      `/v1/live?${queryOf({ sql: text, ...context, params: given, ...flags })}`
     return {
-      path: `${path}&${queryOf(newer)}`,
-      olderPath: path,
+      path: pathOf(options),
+      ...(hasMilliseconds && { olderPath: pathOf(known) }),
       message: (id) => `{"type":"subscribe","subscription":{"id":${id},${members}}}`,
       parse: parseRows,
     }
   }
 
   read({ schema, batch_control: batch, change_type: type, ...message }: MessageJson): LiveUpdate | undefined {
-    if (message.type === 'subscription_ack' && message.dialect !== contextOf(this.#options).dialect)
-      throw unsupported('the dialect postgres')
     if (schema !== undefined) this.#layout = layoutOf(schema)
     const layout = this.#layout
     const { rows = [], old_values: olds = [] } = message

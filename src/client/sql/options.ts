@@ -1,5 +1,3 @@
-/** The options that queries, batches and live queries share. */
-import { KvorumError } from '../link/error.ts'
 import type { ClientOptions } from '../link/settings.ts'
 
 /** Options for any SQL statement. */
@@ -29,18 +27,11 @@ export function withDefaults<Options extends StatementOptions>(
   }
 }
 
-/** The fields of a request that say what its text means. `classic` is left out, as older nodes refuse the field. */
+/** The fields of a request that say what its text means. */
 export function contextOf({
   namespace,
   dialect,
   database,
 }: StatementOptions): Record<string, string | undefined> {
-  return { namespace_id: namespace, dialect: dialect === 'classic' ? undefined : dialect, database }
-}
-
-export function unsupported(feature: string, cause?: KvorumError): KvorumError {
-  return new KvorumError('BAD_REQUEST', `This node does not support ${feature}: upgrade it`, {
-    ...cause,
-    cause,
-  })
+  return { namespace_id: namespace, dialect, database }
 }

@@ -7,8 +7,8 @@ import type { Link, LinkRequest } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
 import { type Column, type ColumnJson, columnsOf, parseRows, rowOf } from './cells.ts'
 import { uploadOf } from './files.ts'
-import { contextOf, type StatementOptions, unsupported } from './options.ts'
-import { arrayLists, partsOf, type Query } from './statement.ts'
+import { contextOf, type StatementOptions } from './options.ts'
+import { partsOf, type Query } from './statement.ts'
 
 /** Options for a SQL query. */
 export interface QueryOptions extends ReadOptions, StatementOptions {}
@@ -34,7 +34,6 @@ export interface ResultJson {
 
 /** Matches the nodes' default request timeout. */
 const TIMEOUT_MS = 60_000
-const TYPE_MISMATCH = '42804'
 const WRITE_NEEDS_KEY = 2181
 const CHANGED = /^(Inserted|Updated|Deleted) /
 /** Matches a single read-only statement: there is no semicolon, except at the end. */
@@ -45,9 +44,6 @@ const WRITES_AFTER_WITH = /^[\s(]*with\b.*\b(insert|update|delete|merge)\b/is
 const SETS_SEQUENCE = /\bsetval\s*\(/i
 /** A change that is applied in several steps cannot have an idempotency key. */
 const IN_STEPS = /(^|;)\s*set\s+wide_statements\b/i
-/** How an older node rejects a field that it does not know. */
-const UNKNOWN_FIELD =
-  /the body is .(statements|dialect|transaction).; .* sql, params, (?:statements, )?namespace_id/
 
 /** Returns false when in doubt. */
 export function onlyReads(text: string): boolean {
@@ -75,35 +71,7 @@ export async function query<Row>(link: Link, given: Query, options: QueryOptions
   }
   const { text, params, hasMilliseconds } = partsOf(given, options.dialect)
   const kind = onlyReads(text) ? 'read' : IN_STEPS.test(text) ? 'risky' : 'once'
-  const lists = arrayLists(given)
-  if (lists.length > 0 && options.dialect !== 'postgres') await checkArrayLists(link, lists, params, options)
   return rowsOf(await send(link, membersOf(text, params), kind, options, hasMilliseconds), options.bigint)
-}
-
-/**
- * Nodes refuse an array as a list of scalar values, but older ones compare with its JSON text. On such a node, the
- * statement is sent only if EXPLAIN shows that a number does not fit in the array's place, as for JSON or EMBEDDING.
- */
-async function checkArrayLists(
-  link: Link,
-  lists: readonly string[],
-  params: string,
-  options: QueryOptions,
-): Promise<void> {
-  const isMismatch = (text: string, values: string): Promise<boolean> =>
-    send(link, membersOf(text, values), 'read', options).then(
-      () => false,
-      (error: KvorumError) => {
-        const state = error.details?.sqlstate
-        if (state === undefined || error.retryable) throw error
-        return state === TYPE_MISMATCH
-      },
-    )
-  if (await isMismatch("SELECT '' IN ($1)", '[[]]')) return
-  for (const text of lists) {
-    if (!(await isMismatch(`EXPLAIN ${text}`, params)))
-      throw new TypeError('This node may take an array in IN (…) for one string: use sql.list(), or a cast')
-  }
 }
 
 export function membersOf(text: string, params: string): string {
@@ -141,15 +109,6 @@ function itemOf(item: Query, index: number, { dialect }: QueryOptions): ReturnTy
   )
 }
 
-export function explainOlderNode(error: unknown): never {
-  const field = error instanceof KvorumError ? UNKNOWN_FIELD.exec(error.message)?.[1] : undefined
-  if (field === undefined) throw error
-  throw unsupported(
-    field === 'statements' ? 'batch()' : field === 'dialect' ? 'the dialect postgres' : 'sqlTransaction()',
-    error as KvorumError,
-  )
-}
-
 async function send(
   link: Link,
   members: string,
@@ -161,12 +120,12 @@ async function send(
   try {
     return (await askSql<{ results: readonly ResultJson[] }>(link, request, options, hasMilliseconds)).results
   } catch (error) {
-    const isWrite = kind === 'read' && error instanceof KvorumError && needsKey(error.details)
-    return isWrite ? send(link, members, 'once', options, hasMilliseconds) : explainOlderNode(error)
+    if (kind !== 'read' || !(error instanceof KvorumError) || !needsKey(error.details)) throw error
+    return send(link, members, 'once', options, hasMilliseconds)
   }
 }
 
-/** With `hasMilliseconds`, the node refuses such a number as a timestamp. An older node is asked again. */
+/** With `hasMilliseconds`, the node refuses such a number as a timestamp. A node of the previous release is asked again. */
 export function askSql<Answer>(
   link: Link,
   request: LinkRequest,

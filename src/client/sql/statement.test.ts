@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { onlyReads } from './query.ts'
-import { arrayLists, partsOf, sql } from './statement.ts'
+import { partsOf, sql } from './statement.ts'
 
 test('a value inside quotes, or next to a word, is refused', () => {
   for (const build of [
@@ -78,14 +78,6 @@ test('a statement from another copy of the package is not sent as JSON', async (
 
 test('an undefined item of an array is null, as in JSON', () => {
   assert.equal(partsOf(sql`${[1, undefined, new Array(1)]}`).params, '[[1,null,[null]]]')
-})
-
-test('arrays that are alone in IN (…) are found, but not objects', () => {
-  const text = "a in( $1 ) AND b IN ($2) AND c IN ($3) AND 'IN ($1)' = ANY($1)"
-  assert.deepEqual(arrayLists({ text, params: [[], {}, [new Date()]] }), [
-    text.replace('in( $1 )', 'IN (0)'),
-    text.replace('$3', '0'),
-  ])
 })
 
 test('every form of query is retried as a read, unless it may write', () => {

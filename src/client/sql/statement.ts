@@ -132,18 +132,6 @@ export function partsOf(query: Query, dialect?: string): QueryParts {
   }
 }
 
-/** For each array that is the only item of an `IN (…)`, returns the text with a number in its place. */
-export function arrayLists(query: Query): string[] {
-  if (typeof query === 'string' || !query.params?.some(Array.isArray)) return []
-  const { text, params } = query
-  return [...text.matchAll(TOKEN)].flatMap(({ 0: token, index }) => {
-    if (token.toLowerCase() !== 'in') return []
-    const [list, number] = /^in\s*\(\s*\$(\d+)\s*\)/i.exec(text.slice(index)) ?? []
-    if (list === undefined || !Array.isArray(params[Number(number) - 1])) return []
-    return `${text.slice(0, index)}IN (0)${text.slice(index + list.length)}`
-  })
-}
-
 /** Replaces each `$n` outside of quotes and comments with the nth of `texts`. */
 export function replaceParameters(text: string, texts: readonly string[]): string {
   return text.replace(TOKEN, (token) => (/^\$\d+$/.test(token) && texts[Number(token.slice(1)) - 1]) || token)

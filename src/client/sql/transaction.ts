@@ -13,7 +13,6 @@ import type { StatementOptions } from './options.ts'
 import {
   askSql,
   type BatchRows,
-  explainOlderNode,
   itemsOf,
   membersOf,
   type ResultJson,
@@ -153,9 +152,7 @@ class OpenTransaction {
       return this.#connection
     }
     const request = { ...this.#requestOf(control(text), 'read', this.#options), route }
-    const { json, address } = await this.#link
-      .answer<TransactionJson>(request, this.#options)
-      .catch(explainOlderNode)
+    const { json, address } = await this.#link.answer<TransactionJson>(request, this.#options)
     this.#id = json.transaction?.id ?? ''
     this.#address = address
   }

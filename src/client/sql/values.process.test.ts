@@ -92,27 +92,6 @@ test('arrays work as lists of ANY and ALL, and as JSON and EMBEDDING values', as
   }
 })
 
-test('the client refuses the array itself if the node would take it for a string', async () => {
-  // An older node takes an array parameter exactly as this node takes its JSON text.
-  const older = await another({
-    fetch: (to, init) => {
-      if (!to.includes('/sql')) return fetch(to, init)
-      const body = JSON.parse(init.body as string)
-      body.params = body.params.map((value: unknown) => JSON.stringify(value))
-      return fetch(to, { ...init, body: JSON.stringify(body) })
-    },
-  })
-  await assert.rejects(older.sql`DELETE FROM t WHERE name NOT IN (${['a', 'b']})`, {
-    ...REFUSED,
-    name: 'TypeError',
-  })
-  assert.deepEqual(
-    await older.sql`SELECT name FROM t WHERE doc IN (${['a']}) OR e IN (${[3, 4]}) ORDER BY id`,
-    [{ name: 'a' }, { name: 'b' }],
-  )
-  await older.close()
-})
-
 test('an array is no pattern, even with a cached plan', async () => {
   assert.equal(await namesWhere(sql`name NOT LIKE ${'a%'}`), 'b')
   await assert.rejects(namesWhere(sql`name NOT LIKE ${['a%', 'b%']}`), /cannot be the pattern of LIKE/)

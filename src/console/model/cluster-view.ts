@@ -92,7 +92,7 @@ export function cacheRows(view: PolledCluster): CacheRow[] {
   const all = view.members.flatMap(({ figures }) => figures?.groups ?? [])
   return groupRows(view).flatMap(({ name, cache }) => {
     if (cache === undefined || cache.limitBytes === 0) return []
-    const replicas = all.flatMap((group) => (group.name === name ? (group.cache ?? []) : []))
+    const replicas = all.flatMap((group) => (group.name === name ? group.cache : []))
     return {
       ...cache,
       name,
@@ -197,7 +197,7 @@ function healthWithoutMetrics({ own, state }: PolledCluster): HealthSummary {
 }
 
 function warningsOf(view: PolledCluster, best: ConsoleMetrics): string[] {
-  const { peers, slots = [] } = best
+  const { peers, slots } = best
   const { members } = view
   const degraded = shardStandings(best).flatMap(({ name, lost }) => (lost.length > 0 ? name : []))
   const lagging = peers.filter(({ isUp, lag }) => isUp && (lag ?? 0) > LAG_MAX)

@@ -159,7 +159,7 @@ function Dashboard({
           <Table label="Cache" columns={CACHE_COLUMNS} rows={caches} />
         </div>
       )}
-      {best.slots !== undefined && best.slots.length > 0 && (
+      {best.slots.length > 0 && (
         <div class="card">
           <Table label="Replication slots" columns={SLOT_COLUMNS} rows={best.slots} />
         </div>

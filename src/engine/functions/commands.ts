@@ -169,7 +169,7 @@ export const functionCommands: readonly CommandRow[] = [
 ]
 
 /** The error reply for the arguments of FUNCTION FLUSH; null if they are valid. */
-export function refuseFlushOptions(args: readonly Buffer[]): Buffer | null {
+function refuseFlushOptions(args: readonly Buffer[]): Buffer | null {
   if (args.length > 1) return tooManyArguments('flush')
   const isKnown = ['sync', 'async'].includes(optionOf(args[0]) ?? 'sync')
   return isKnown ? null : errorReply('ERR FUNCTION FLUSH only supports SYNC|ASYNC option')

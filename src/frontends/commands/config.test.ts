@@ -1,7 +1,6 @@
 /** Tests of CONFIG SET with an unchanged value, startup parameters, and CONFIG REWRITE. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EVICTION_LEVEL, HYPERLOGLOG_LEVEL } from '../../protocol/cluster-versions.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { fixtureFor, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 
@@ -122,15 +121,12 @@ test('REWRITE saves what CONFIG SET changed on this node, under the keys of the 
   assert.match(await ask(client, 'INFO', 'server'), /\nconfig_file:\/etc\/k\.toml\r/)
 })
 
-test('R7: hll-sparse-max-bytes is replicated, and only stored below the version that has HyperLogLog', async (t) => {
-  for (const engineLevel of [HYPERLOGLOG_LEVEL - 1, HYPERLOGLOG_LEVEL]) {
-    const executor = new FakeExecutor({ engineLevel })
-    executor.overrides = { engineLevel }
-    const client = await (await fixtureFor(t, {}, executor)).client()
-    assert.equal(await ask(client, 'CONFIG', 'SET', 'hll-sparse-max-bytes', '1kb'), '+OK\r\n')
-    assert.match(await ask(client, 'CONFIG', 'GET', 'hll-*'), /\n1024\r/)
-    assert.equal(executor.setting('hll-sparse-max-bytes'), engineLevel < HYPERLOGLOG_LEVEL ? null : '1024')
-  }
+test('R7: hll-sparse-max-bytes is replicated', async (t) => {
+  const executor = new FakeExecutor()
+  const client = await (await fixtureFor(t, {}, executor)).client()
+  assert.equal(await ask(client, 'CONFIG', 'SET', 'hll-sparse-max-bytes', '1kb'), '+OK\r\n')
+  assert.match(await ask(client, 'CONFIG', 'GET', 'hll-*'), /\n1024\r/)
+  assert.equal(executor.setting('hll-sparse-max-bytes'), '1024')
 })
 
 test("the cache settings take Redis' units and have its errors", async (t) => {
@@ -148,16 +144,4 @@ test("the cache settings take Redis' units and have its errors", async (t) => {
   assert.match(await set('maxmemory-samples', '65'), /between 1 and 64 inclusive/)
   assert.match(await set('maxmemory-databases', '1,16'), /numbers from 0 to 15/)
   assert.match(await ask(client, 'CONFIG', 'GET', 'maxmemory*'), /\n1048576\r.*\nall\r.*\nvolatile-ttl\r/s)
-})
-
-test('R7: below the version that has eviction, the cache settings accept only their defaults', async (t) => {
-  const engineLevel = EVICTION_LEVEL - 1
-  const executor = new FakeExecutor({ engineLevel })
-  executor.overrides = { engineLevel }
-  const client = await (await fixtureFor(t, {}, executor)).client()
-  assert.equal(
-    await ask(client, 'CONFIG', 'SET', 'maxmemory', '0', 'maxmemory-policy', 'noeviction'),
-    '+OK\r\n',
-  )
-  assert.match(await ask(client, 'CONFIG', 'SET', 'maxmemory', '1gb'), /requires cluster version 18/)
 })

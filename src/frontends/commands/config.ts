@@ -3,7 +3,6 @@
  * is atomic.
  */
 
-import { isFirstSetting } from '../../engine/cluster/settings.ts'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -43,7 +42,7 @@ const get = localCommand('config|get', {
     return mapReply(
       found.flatMap((parameter) => [
         textReply(parameter.name),
-        textReply(current(parameter, frontend).get(frontend, client.session.shard)),
+        textReply(parameter.get(frontend, client.session.shard)),
       ]),
     )
   },
@@ -129,11 +128,10 @@ function parseChanges(args: readonly Buffer[], frontend: FrontendContext): Chang
   for (let i = 0; i < args.length; i += 2) {
     const name = (args[i] as Buffer).toString('latin1')
     const value = (args[i + 1] as Buffer).toString('latin1')
-    const known = findParameter(name)
-    if (known === null) {
+    const parameter = findParameter(name)
+    if (parameter === null) {
       return errorReply(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`)
     }
-    const parameter = current(known, frontend)
     const isDouble = changes.some((change) => change.parameter === parameter)
     const why = isDouble ? 'duplicate parameter' : refusal(parameter, value, frontend)
     if (why !== null)
@@ -160,12 +158,6 @@ function authorized(changes: Change[], client: RedisClient, frontend: FrontendCo
   )
 }
 
-/** The parameter as it is at the cluster's version. */
-function current(parameter: ConfigParameter, { executor }: FrontendContext): ConfigParameter {
-  const { before } = parameter
-  return before !== undefined && executor.position().engineLevel < before.level ? before.parameter : parameter
-}
-
 function refusal({ change }: ConfigParameter, value: string, frontend: FrontendContext): string | null {
   if (change.kind !== 'refused') return change.check(value)
   return change.isAlready(frontend, value) ? null : (change.literal ?? `can't be changed: ${change.why}`)
@@ -179,9 +171,7 @@ function clusterCommand({ database }: RedisClient, changes: readonly Change[]): 
       : [],
   )
   if (args.length === 0) return null
-  // Earlier cluster versions know only the single-setting command.
-  const isFirst = args.length === 2 && isFirstSetting(String(args[0]))
-  return { spec: isFirst ? internalCommands.setting : internalCommands.settings, database, args }
+  return { spec: internalCommands.settings, database, args }
 }
 
 function applyHere(changes: readonly Change[], frontend: FrontendContext): Buffer {

@@ -13,7 +13,6 @@ import { must } from '../../lib/assert.ts'
 import { checkCommand } from '../../protocol/check-command.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { encodeReceivers, missingChannels, parseChannelKey } from '../../protocol/receivers.ts'
-import { errorCodeReply } from '../../protocol/reply.ts'
 import { arrayElements } from '../../protocol/reply-elements.ts'
 import type { WatchedKey } from '../../protocol/transaction.ts'
 import type { FrontendContext } from '../context.ts'
@@ -25,8 +24,6 @@ import type { CommandEntry } from '../registry/commands.ts'
  * missing counts are 0, because each attempt runs the script on every node.
  */
 const ATTEMPTS = 3
-/** The reply while an older node is in the cluster. Scripts then get a count of 0. */
-const UPGRADING = errorCodeReply('UPGRADING')
 
 /** Whether scripts among `commands` need receiver counts or ordering for MONITOR. */
 export function needsScriptHandling(frontend: FrontendContext, commands: readonly Command[]): boolean {
@@ -64,7 +61,6 @@ function askWithReceivers(
     const args = encodeReceivers({ isWhole: all !== null || left === 0, counts })
     const receivers = { spec: internalCommands.receivers, database: 0, args }
     client.ask(transactionCommand(watched, [receivers, ...commands]), (reply) => {
-      if (reply.equals(UPGRADING)) return client.ask(transactionCommand(watched, commands), then)
       const channels = missingChannels(reply)
       if (channels === null || client.session.closed) return then(reply)
       for (const key of channels) {

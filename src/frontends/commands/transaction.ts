@@ -26,7 +26,6 @@ import { NESTED_MULTI } from '../resp/errors.ts'
 import { multiOf } from '../resp/multi.ts'
 import { isPassThrough, type QueuedCommand, QueuedTransaction, remoteSpec } from '../resp/transaction.ts'
 import { parseDatabase } from './connection.ts'
-import { withLocalFunctions } from './function.ts'
 import { askTransaction, isScript, needsScriptHandling } from './scripts.ts'
 import { afterOwnWrites, subscriptionCommands } from './subscribe.ts'
 
@@ -128,7 +127,7 @@ export const exec = localCommand('exec', {
     const denied =
       reauthorize(client, frontend, transaction.commands) ?? refuseSlots(client, transaction.commands)
     if (denied !== null) return denied
-    const queued = withLocalFunctions(transaction.commands, frontend)
+    const queued = transaction.commands
     const tracking = frontend.pushes.tracking.of(client)
     if (tracking !== null) chooseTracking(tracking, queued)
     const remote = remoteCommands(client, frontend, queued)

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Session } from '../../api/execute.ts'
 import type { Executor } from '../../api/executor.ts'
-import { SLOTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import { basic, command, MultiplexCaller } from '../../testing/frontends/multiplex-caller.ts'
@@ -77,20 +76,18 @@ describe('a call', () => {
     assert.match(await caller.ask('3 GET /v1/leases/:id - '), /^400/)
   })
 
-  test('R13: takes effect once under its key, and the greeting says when slots may be used', async (t) => {
+  test('R13: takes effect once under its key, and the greeting offers slots', async (t) => {
     const fixture = await fixtureFor(t)
-    fixture.executor.overrides = { engineLevel: SLOTS_LEVEL - 1 }
     const caller = await MultiplexCaller.open(t, fixture)
     const increment = '1 POST /v1/command key ["INCR","n"]'
     assert.equal(await caller.ask(increment), '200 {"type":"integer","result":1}')
-    fixture.executor.overrides = {}
     assert.equal(await caller.ask(increment), '200 {"type":"integer","result":1}')
     const headers = { 'idempotency-key': 'key' }
     assert.match(
       (await fixture.http('/v1/command', { method: 'POST', headers, body: ['INCR', 'n'] })).text,
       /:1\}/,
     )
-    assert.deepEqual(caller.notices, ['200 {"slots":false}', '200 {"slots":true}'])
+    assert.deepEqual(caller.notices, ['200 {"slots":true}'])
   })
 
   test('does not wait for another, and its session ends when it is canceled or its client leaves', async (t) => {

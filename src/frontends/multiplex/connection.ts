@@ -11,7 +11,6 @@ import type { WebSocket } from 'ws'
 import type { Session } from '../../api/execute.ts'
 import type { Timer } from '../../lib/clock.ts'
 import type { Task, TaskSlice } from '../../lib/scheduler.ts'
-import { SLOTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { CALL_WINDOW, OTHER_FORM_STATUS } from '../../protocol/multiplex.ts'
 import { TOO_MANY_OF_ACCOUNT } from '../connection/clients.ts'
 import { readShared } from '../connection/shared-reads.ts'
@@ -102,7 +101,6 @@ export class MultiplexedConnection implements Task {
   readonly #messages: Message[] = []
   readonly #running = new Map<string, RunningCall>()
   readonly #onLogin: () => void
-  #hasSlots = false
   /** The answer to new calls. With FINISHING, the connection closes when those that run are answered. */
   #refusal: RequestRejection | null = null
   #budgetChecks = 0
@@ -130,7 +128,8 @@ export class MultiplexedConnection implements Task {
     socket.on('drain', () => this.#onProgress())
     // `ws` keeps the bytes of a partial frame, so it gets a copy.
     readShared(socket, (length, bytes) => void socket.emit('data', Buffer.from(bytes.subarray(0, length))))
-    this.#greet()
+    // Clients of the previous release use idempotency slots only if the greeting offers them.
+    this.#output.write('0 200 {"slots":true}\n')
   }
 
   /** R17: answers the calls that have started, then closes. Meanwhile it refuses others, which can go elsewhere. */
@@ -155,16 +154,10 @@ export class MultiplexedConnection implements Task {
     return hasTime ? 'waiting' : 'again'
   }
 
-  #greet(): void {
-    this.#hasSlots = this.#frontend.executor.position().engineLevel >= SLOTS_LEVEL
-    this.#output.write(`0 200 {"slots":${this.#hasSlots}}\n`)
-  }
-
   #onMessage(data: Buffer, isBinary: boolean): void {
     if (this.#isClosed) return
     if (isBinary) return this.close(1003, 'Messages must be text')
     const { clock, executor, loopClock } = this.#frontend
-    if (!this.#hasSlots && executor.position().engineLevel >= SLOTS_LEVEL) this.#greet()
     const text = data.toString()
     this.#services.bodies.hold(this.#body, this.#body.held + text.length)
     if (this.#messages.push({ text, at: 0, users: 1, login: null, releaseAccount: NOTHING }) > 1) return

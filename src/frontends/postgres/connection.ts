@@ -28,7 +28,7 @@ import { DisconnectProbe } from './disconnect-probe.ts'
 import { ClientMessage, type MessageReader, protocolViolation } from './message-reader.ts'
 import { type MessageWriter, ServerMessage } from './message-writer.ts'
 import { ConnectionOutput } from './output.ts'
-import { CANNOT_RUN_NOW, type ProtocolHost, QueryProtocol } from './query-protocol.ts'
+import { type ProtocolHost, QueryProtocol } from './query-protocol.ts'
 import { fatalReport, type LoggedIn } from './startup.ts'
 import type { TunnelSocket } from './tunnel-socket.ts'
 import { groupOfAccount } from './tunneled-login.ts'
@@ -38,6 +38,7 @@ const FREE_BYTES = 32 * 1024
 /** How long a pipeline of messages may run before other work does. */
 const SLICE_MS = 10
 const SYNC_BYTES = 5
+const CANNOT_RUN_NOW = '57P03'
 const SHUTTING_DOWN = 'because the node is shutting down'
 const SHARD_ELSEWHERE = "because another node now serves the account's shard; connect again"
 const MESSAGE_TYPES: ReadonlySet<number> = new Set(

@@ -4,9 +4,6 @@
  */
 import assert from 'node:assert/strict'
 import { describe as suite, test } from 'node:test'
-import { writePlanCommands } from '../../engine/write-plans/commands.ts'
-import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
-import { decodeHeader } from '../../sql/write-format/codec.ts'
 import { sized } from '../../testing/extended.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
@@ -265,16 +262,4 @@ test('P28: a parameter of a declared type is confirmed without any table', () =>
     client.exchange(parse('', 'SELECT $1', [oid]), bind('', ['sad']), execute(), SYNC),
     '1 E(22P02) Z',
   )
-})
-
-test('R7: before cluster version 18, no command requires an epoch of the schema', (t) => {
-  const cluster = new SmallCluster({ versions: { n1: POSTGRES_LEVEL } })
-  const client = new SimWireClient(cluster, cluster.follower)
-  client.run('CREATE TABLE t (id int PRIMARY KEY)')
-  const { mock } = t.mock.method(writePlanCommands.changeRows, 'execute')
-  client.send(run('INSERT INTO t VALUES (1)'))
-  cluster.pass(50)
-  assert.match(client.exchange(run('SELECT * FROM t'), SYNC), /C\(SELECT 1\) Z$/)
-  const epochs = mock.calls.map(({ arguments: [, [header]] }) => decodeHeader(header as Buffer).schemaEpoch)
-  assert.deepEqual([...new Set(epochs)], [undefined])
 })

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { must } from '../../lib/assert.ts'
-import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { extendedTest } from '../../testing/extended.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
@@ -83,16 +82,6 @@ test('P24: the writes before a Sync take effect together or not at all', async (
   client.socket.end(run(INSERT, '2'))
   await eventually(() => frontend.stats.postgres.connections === 1)
   assert.equal(await exchange(await root(), COUNT), EMPTY)
-})
-
-test('P24: before the upgrade, a pipeline is still one transaction', async (t) => {
-  const executor = new FakeExecutor({ clock: realClock, engineLevel: POSTGRES_LEVEL })
-  const client = await (await postgresFixtureFor(t, {}, executor)).root()
-  await client.query('CREATE TABLE t (id int PRIMARY KEY)')
-  assert.match(await exchange(client, run(INSERT, '1'), run(INSERT, '1'), SYNC), /E\(23505\) Z$/)
-  assert.match(await exchange(client, run(INSERT, '1'), run(INSERT, 'x'), SYNC), /E\(22P02\) Z$/)
-  const block = [run('BEGIN'), run('SET LOCAL a.b = 1'), run(INSERT, '1'), run('TABLE t'), run('COMMIT')]
-  assert.match(await exchange(client, ...block, SYNC), /D\(1\) C\(SELECT 1\) 1 2 C\(COMMIT\) Z$/)
 })
 
 test('a parameter is never read in a time zone that its pipeline has replaced', async (t) => {

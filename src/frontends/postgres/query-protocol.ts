@@ -37,7 +37,6 @@ import type { RowEncoder } from './row-format.ts'
 const STATEMENT = 0x53
 const PORTAL = 0x50
 const STATUS_BYTES = { idle: 0x49, open: 0x54, failed: 0x45 } as const
-export const CANNOT_RUN_NOW = '57P03'
 /** Estimates of memory: a portal, and each character of a statement that only it may keep alive. */
 const PORTAL_BYTES = 256
 const SYNTAX_BYTES = 16
@@ -252,8 +251,7 @@ export class QueryProtocol implements ResultHost {
       if (skipped !== null) this.#rewind(skipped)
     }
     this.#provisional.forgetDeferred()
-    // Before an upgrade, writes cannot run in a transaction that stays open, but this one has failed anyway.
-    return error === null || error.code === CANNOT_RUN_NOW ? (batch.lateError ?? error) : error
+    return error ?? batch.lateError
   }
 
   /** P28: a statement has an answer only after it has confirmed its description. */

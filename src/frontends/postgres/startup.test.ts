@@ -73,12 +73,6 @@ test('encryption is declined without TLS, and newer protocol versions are negoti
   bytes.destroy()
 })
 
-test('P24: no session starts before the cluster version that adds the dialect', async (t) => {
-  const executor = new FakeExecutor({ clock: realClock, engineLevel: POSTGRES_LEVEL - 1 })
-  const { raw } = await postgresFixtureFor(t, {}, executor)
-  assert.match(await exchange(raw(), startupMessage(ROOT)), /E\(57P03\)$/)
-})
-
 test("R19: SCRAM accepts root's current and previous password, and limits wrong ones", async (t) => {
   const fixture = await postgresFixtureFor(t, { password: 'new\u00ader', previousPassword: 'older' })
   const { credentials } = fixture.frontends.frontend

@@ -13,7 +13,6 @@ import { config } from '../commands/config.ts'
 import { quit, reset, select } from '../commands/connection.ts'
 import { readonly, readwrite } from '../commands/consistency.ts'
 import { debug } from '../commands/debug.ts'
-import { functions } from '../commands/function.ts'
 import { info } from '../commands/info.ts'
 import { keys } from '../commands/keys.ts'
 import { kvorum } from '../commands/kvorum.ts'
@@ -47,7 +46,6 @@ export const localCommands: readonly LocalCommand[] = [
   discard,
   echo,
   exec,
-  functions,
   hello,
   info,
   keys,

@@ -41,6 +41,4 @@ export interface ConfigParameter {
   /** `shard` is that of a Redis Cluster port. */
   readonly get: (frontend: FrontendContext, shard?: number) => string
   readonly change: ConfigChange
-  /** The parameter as it is while the cluster version is below `level`, so that it still works during an upgrade. */
-  readonly before?: { readonly level: number; readonly parameter: ConfigParameter }
 }

@@ -3,7 +3,6 @@
  * Changing any other fails with the reason, instead of being accepted and ignored.
  */
 import { canonicalSetting, type SettingName } from '../../engine/cluster/settings.ts'
-import { EVICTION_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { parseOutputLimits } from '../connection/output-limits.ts'
 import { TCP_BACKLOG } from '../connection/tcp-server.ts'
@@ -24,7 +23,6 @@ const redisLevels = { debug: 'debug', info: 'notice', warn: 'warning', error: 'w
 const WRONG_LEVEL = 'argument must be one of the following: debug, verbose, notice, warning'
 
 const AT_START = "it can be set only at startup (see 'kvorum start --help')"
-const BEFORE_EVICTION = `it requires cluster version ${EVICTION_LEVEL}; upgrade all nodes first`
 const ALWAYS_DURABLE = 'every acknowledged write is always on disk on a majority of the nodes'
 
 /** Redis rejects these too, even with their current value. */
@@ -97,10 +95,7 @@ function replicated(name: SettingName, fallback: (frontend: FrontendContext) => 
 const parameters: readonly ConfigParameter[] = [
   ...encodingParameters,
   ...evictionTuning,
-  ...cacheParameters.map((parameter) => ({
-    ...parameter,
-    before: { level: EVICTION_LEVEL, parameter: fixed(parameter.name, parameter.get, BEFORE_EVICTION) },
-  })),
+  ...cacheParameters,
   number(
     'acllog-max-len',
     { from: 0, to: ACL_LOG_LENGTH_MAX },

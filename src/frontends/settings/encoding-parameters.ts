@@ -4,8 +4,6 @@
  * stored and shown but have no effect; no reply depends on them in Redis either.
  */
 import { DEFAULT_LIMITS, type LimitSetting, SPARSE_LIMIT } from '../../engine/cluster/settings.ts'
-import { must } from '../../lib/assert.ts'
-import { HYPERLOGLOG_LEVEL } from '../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import { parseBytes } from '../connection/output-limits.ts'
 import type { FrontendContext } from '../context.ts'
@@ -77,19 +75,12 @@ export function keep(
   }))
 }
 
-/** Cluster versions without HyperLogLog accept it too, and only store it. */
-function sparseLimit(): ConfigParameter[] {
-  const [parameter] = keep(memory, String(DEFAULT_LIMITS[SPARSE_LIMIT]), SPARSE_LIMIT)
-  const before = { level: HYPERLOGLOG_LEVEL, parameter: must(parameter, SPARSE_LIMIT) }
-  return share(memory, SPARSE_LIMIT).map((shared) => ({ ...shared, before }))
-}
-
 /** With their older names, as Redis has them. */
 export const encodingParameters: readonly ConfigParameter[] = [
   keep(yesNo, 'yes', 'activerehashing'),
   share(count, 'hash-max-listpack-entries', 'hash-max-ziplist-entries'),
   share(memory, 'hash-max-listpack-value', 'hash-max-ziplist-value'),
-  sparseLimit(),
+  share(memory, SPARSE_LIMIT),
   keep(yesNo, 'no', 'lazyfree-lazy-eviction'),
   keep(yesNo, 'no', 'lazyfree-lazy-expire'),
   keep(yesNo, 'no', 'lazyfree-lazy-server-del'),

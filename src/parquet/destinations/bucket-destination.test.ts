@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isUnfinished, jobNumber } from '../../engine/tables/maintenance/definitions.ts'
 import { must } from '../../lib/assert.ts'
-import { MAINTENANCE_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { SmallCluster, type SmallClusterOptions } from '../../testing/node-sim/small-cluster.ts'
@@ -113,11 +112,6 @@ test('SQL cannot name an endpoint, credentials or anything outside the configure
   )
   assert.deepEqual(shown, [['s3', LOCATION]])
   assert.deepEqual([...exporting.bucket.objects.keys()], ['kvorum-storage.json'])
-})
-
-test('S3 storages wait for the upgrade of the cluster', () => {
-  const exporting = new Exporting({ versions: { n3: MAINTENANCE_LEVEL - 1 } })
-  assert.throws(() => exporting.run(`CREATE STORAGE s TYPE s3 BUCKET '${LOCATION}'`), /UPGRADING/)
 })
 
 test('a node with another prefix does not follow the stored definition', () => {

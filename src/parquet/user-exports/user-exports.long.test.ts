@@ -5,7 +5,6 @@ import { test } from 'node:test'
 import { unzipSync } from 'fflate'
 import { parquetReadObjects } from 'hyparquet'
 import { must } from '../../lib/assert.ts'
-import { MAINTENANCE_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { exportFilesIn, STORAGE } from '../../testing/node-sim/export-files.ts'
 import type { SmallClusterOptions } from '../../testing/node-sim/small-cluster.ts'
@@ -219,13 +218,4 @@ test('a notice tells PostgreSQL clients the id of a job', () => {
     const [result] = cluster.answer(text).results
     assert.match(result?.kind === 'done' ? `${result.notice?.message}` : '', /Job IDs?: \[?[A-Z]{2}-/, text)
   }
-})
-
-test('exports, backups and compactions wait for the upgrade of the cluster', () => {
-  const cluster = new ExportCluster({ versions: { n3: MAINTENANCE_LEVEL - 1 } })
-  cluster.rows('CREATE TABLE t (id INT PRIMARY KEY)')
-  for (const text of ['EXPORT USER DATA', "BACKUP DATABASE TO 'a'", 'STORAGE COMPACT TABLE t'])
-    assert.equal(cluster.send(text), 'UPGRADING', text)
-  assert.deepEqual(cluster.rows('SHOW EXPORT'), [])
-  assert.equal(cluster.rows('CLUSTER SNAPSHOT')[0]?.[2], true)
 })

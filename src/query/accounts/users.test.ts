@@ -8,7 +8,7 @@ import type { Consistency, LiveAccount } from '../../api/execute.ts'
 import { scramKeys } from '../../api/scram.ts'
 import type { Account } from '../../engine/accounts/account.ts'
 import { FAILURES_MAX } from '../../engine/accounts/commands.ts'
-import { OIDC_LEVEL, RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -191,11 +191,6 @@ test('in postgres, a SCRAM verifier is stored as the verifier of its password', 
   rules.minPasswordLength = 8
   assert.match(await set(verifier), /rules cannot be checked for a SCRAM verifier/)
   assert.equal(await logIn(sql, 'ann', 'two'), 'right')
-})
-
-test("D29: a provider's user gets no account before all nodes can read it", async () => {
-  const create = `CREATE USER ann WITH OIDC '{"issuer": "https://a.example", "subject": "1"}'`
-  assert.match(await new SqlNode({ engineLevel: OIDC_LEVEL - 1 }).message(create), /UPGRADING|upgrad/)
 })
 
 async function run(sql: SqlNode, dialect: 'classic' | 'postgres', text: string): Promise<void> {

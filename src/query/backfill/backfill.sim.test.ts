@@ -5,7 +5,6 @@ import { type TestContext, test } from 'node:test'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { Rows } from '../../engine/state/rows.ts'
 import { SeededRandom } from '../../lib/random.ts'
-import { BULK_BUILD_LEVEL } from '../../protocol/cluster-versions.ts'
 import { RaftGroup } from '../../replica/raft-group.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { JobGate } from '../../testing/migration-sim/job-gate.ts'
@@ -265,12 +264,6 @@ test('Q22: a new leader builds the index again, over the entries of the old one'
   cluster.startAll()
   for (const machine of cluster.machines)
     assert.equal(new SimSqlConnection(cluster, machine).run('CHECK DATABASE'), CLEAN)
-})
-
-test('Q22: below its cluster version, a build goes by keys', (t) => {
-  const old = setUp(t, { names: ['n1'], versions: { n1: BULK_BUILD_LEVEL - 1 } })
-  assert.equal(old.client.run('CREATE INDEX ON t (u)'), 'CREATE INDEX')
-  assert.deepEqual(old.counts, { batches: 0, keys: ROWS })
 })
 
 test('Q22: a build that cannot spill goes by keys', (t) => {

@@ -2,14 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import {
   CATALOG_KEYS,
   INFORMATION_SCHEMA_COLUMNS,
   PG_CATALOG_COLUMNS,
 } from '../../sql/schema/catalog-columns.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const CATALOGS = [
   ...Object.keys(PG_CATALOG_COLUMNS),
@@ -268,12 +266,6 @@ test('only a session with a socket has addresses, a port and a connection limit'
     string_agg(setting, ' ' ORDER BY name) FROM pg_settings WHERE name IN ('max_connections', 'port')`
   assert.deepEqual(await rowsOf(session, text), [['::1', '40000', '127.0.0.1', '5433', '7 5433']])
   assert.deepEqual(await rowsOf(new LocalSession(session.node), text), [[null, null, null, null, null]])
-})
-
-test('regprocedure is refused while a node may not know it', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: EXTENDED_TYPES_LEVEL - 1 }))
-  for (const text of ['CREATE TABLE t (p regprocedure[])', 'CREATE TABLE t AS SELECT regprocedure(750) AS p'])
-    assert.match(JSON.stringify(await session.query(text)), /0A000.*regprocedure/)
 })
 
 test('a probe does not find a type that is refused', async () => {

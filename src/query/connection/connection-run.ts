@@ -24,7 +24,6 @@ import {
   ENDED_WAIT,
   NeedsTransaction,
   outcomeOfThrown,
-  refusal,
   type StepOutcome,
   sinkOf,
 } from '../runtime/outcome.ts'
@@ -36,7 +35,6 @@ import { isChange } from '../statements/changes.ts'
 import type { StatementExecutor } from '../statements/executor.ts'
 import {
   avoidsWriteSet,
-  groupingBeforeUpgrade,
   groupingOf,
   isPlainQuery,
   mayWrite,
@@ -305,7 +303,7 @@ export class ConnectionRun implements StatementRun {
 
   /** Opens the transaction if the statement needs it. Returns false if it has also started the statement. */
   #group(parsed: ConnectionStatement, isInBlock: boolean): boolean {
-    const { session, block, hasTransactions } = this.#state
+    const { session, block } = this.#state
     const { statement } = parsed
     const { hasQueried } = session
     if (specOf(statement).fixesModes) session.hasQueried = true
@@ -316,19 +314,15 @@ export class ConnectionRun implements StatementRun {
     const isNeeded = session.transaction === null && needsTransaction(parsed)
     if (session.transaction === null && (isInBlock || isNeeded || this.#staysOpen())) {
       const outline = this.#outline()
-      let grouping = hasTransactions
-        ? groupingOf(outline, session.needsOneSnapshot, hasQueried, () => this.#lookahead())
-        : groupingBeforeUpgrade(outline, session.needsOneSnapshot, hasQueried)
+      let grouping = groupingOf(outline, session.needsOneSnapshot, hasQueried, () => this.#lookahead())
       // A statement that runs alone may commit in batches.
-      if (isNeeded || (hasTransactions && session.allowsBatches && block.status === 'open'))
-        grouping = 'transaction'
+      if (isNeeded || (session.allowsBatches && block.status === 'open')) grouping = 'transaction'
       if (grouping === 'alone') return true
       if (grouping === 'command') {
         const rest = this.#statements.slice(this.#at, this.#at + outline.rest.length)
         this.#run([BEGIN, ...rest, outline.end === 'commit' ? COMMIT : ROLLBACK], rest.length)
         return false
       }
-      if (!hasTransactions) throw refusal('UPGRADING', 'send the whole transaction in one message')
       this.#openTransaction()
     }
     if (session.transaction !== null) checkUndoable(parsed)
@@ -554,8 +548,8 @@ export class ConnectionRun implements StatementRun {
    * trace if it fails, so its statements can run again.
    */
   #isRepeatedStepwise(count: number, report: ErrorReport): boolean {
-    const { session, block, hasTransactions } = this.#state
-    if (!hasTransactions || session.transaction !== null) return false
+    const { session, block } = this.#state
+    if (session.transaction !== null) return false
     if (count > 1) return !ENDED_WAIT.test(report.code)
     return block.status === 'open' && violatesDeferred(this.#state, report)
   }

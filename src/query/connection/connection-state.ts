@@ -6,7 +6,6 @@ import type { ExecuteOptions } from '../../api/execute.ts'
 import { effectOfError, type SqlRequest } from '../../api/sql.ts'
 import type { RunOutput, SqlConnectionOptions } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
-import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { DEFAULT_POSTGRES_VERSION } from '../../protocol/postgres-versions.ts'
 import type { Dialect, SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -150,11 +149,6 @@ export class ConnectionState {
       host.transactionMemory.open(client.principal),
     )
     this.block = new TransactionBlock({ host, session, listener: this.listener, reads: services.reads, open })
-  }
-
-  /** Whether the cluster version allows a transaction to be open across commands. */
-  get hasTransactions(): boolean {
-    return this.host.group.state.engineLevel >= TRANSACTIONS_LEVEL
   }
 
   get definitions(): Definitions {

@@ -26,7 +26,7 @@ import { reportOf } from '../runtime/reports.ts'
 import { changesBetween, isCustomName, type SettingValues } from '../session/setting-map.ts'
 import { SETTINGS } from '../session/setting-table.ts'
 import { SessionTextSettings } from '../session/text-settings.ts'
-import { deferralBeforeUpgrade, deferralOf } from '../statements/grouping.ts'
+import { deferralOf } from '../statements/grouping.ts'
 import { ConnectionRun } from './connection-run.ts'
 import { type ConnectionDeps, ConnectionState, type ConnectionStatement } from './connection-state.ts'
 import { prepare, validate } from './preparation.ts'
@@ -205,12 +205,9 @@ export class ConnectionSession implements SqlConnection {
   }
 
   deferral(statement: PreparedStatement, isAfterDeferred: boolean): ExecuteDeferral {
-    const { session, block, hasTransactions } = this.#state
+    const { session, block } = this.#state
     if (session.transaction !== null || block.status === 'failed') return 'run'
-    const prepared = statement as Prepared
-    return hasTransactions
-      ? deferralOf(prepared, isAfterDeferred)
-      : deferralBeforeUpgrade(prepared, isAfterDeferred, session.needsOneSnapshot)
+    return deferralOf(statement as Prepared, isAfterDeferred)
   }
 
   execute(

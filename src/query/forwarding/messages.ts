@@ -66,14 +66,13 @@ export interface StepContext {
   readonly usesKey: boolean
   /** See SessionState. */
   readonly isRepeatable: boolean
-  /** See SessionState. An earlier release omits it, and does not know the record `incomplete`. */
-  readonly isIncomplete?: boolean
+  /** See SessionState. */
+  readonly isIncomplete: boolean
 }
 
 export interface ForwardedRequest extends Omit<SqlRequest, 'transaction'> {
   readonly transaction?: Pick<NonNullable<SqlRequest['transaction']>, 'id' | 'isNew' | 'peer'> | undefined
   readonly step?: StepContext | undefined
-  /** It comes last, because an earlier release neither sends nor reads it. */
   readonly processId?: number | undefined
 }
 
@@ -166,7 +165,7 @@ export function decodeForwarded(payload: Buffer, rows: SqlRequest['rows']): Forw
     isRootOpen: reader.u8() === 1,
     isSecure: reader.u8() === 1,
     step: readOptional(reader, () => readStepContext(reader)) ?? undefined,
-    processId: reader.isAtEnd ? 0 : reader.u32(),
+    processId: reader.u32(),
     ignoredSettings: reader.isAtEnd ? undefined : readJsonField(reader),
   }
 }

@@ -34,7 +34,7 @@ export function openStepSession(
   session.restoreSettings({ values, afterCommit: values, afterRollback: values })
   session.endTransaction(true)
   session.transactionMs = step.transactionMs
-  session.isIncomplete = step.isIncomplete === true
+  session.isIncomplete = step.isIncomplete
   for (const [oid, value] of step.session.sequences) session.sequenceValues.set(oid, value)
   return session
 }

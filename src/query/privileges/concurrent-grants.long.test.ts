@@ -2,22 +2,17 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { intercept } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { answerText } from '../../testing/postgres/wire-client.ts'
 import { until } from '../../testing/processes/wait.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { wait } from '../runtime/driver.ts'
 import { SqlReads } from '../scans/reads.ts'
 
 const COPY_TABLE = 'CREATE TABLE copy AS SELECT * FROM t'
 const UPDATE = 'UPDATE t SET v = v + 1'
-
-/** L15: it copies the table of a large write. */
-const oldSession = () => new LocalSession(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }).withBackfill())
 
 async function run(session: LocalSession, sql: string) {
   const answer = await session.query(sql)
@@ -30,8 +25,8 @@ async function disturbedRole(
   read: 'pinned' | 'pinnedTables' | 'pinnedStep',
   isDue: (call: number) => boolean,
   change?: string,
-  admin = new LocalSession(),
 ) {
+  const admin = new LocalSession()
   for (const sql of [
     'CREATE ROLE writers',
     'CREATE ROLE app IN ROLE writers',
@@ -77,24 +72,6 @@ test('F2: CREATE TABLE AS fails if the role loses its source', async (t) => {
   )
   assert.equal(await run(app, COPY_TABLE), '42501')
   assert.equal(await run(root, 'TABLE copy'), '42P01')
-})
-
-test('F2: a large write succeeds although privileges change whenever it copies its table', async (t) => {
-  const { root, app } = await disturbedRole(t, 'pinnedStep', () => true, undefined, oldSession())
-  assert.equal(await run(app, UPDATE), 'UPDATE 30')
-  assert.equal(await run(root, 'SELECT sum(v) FROM t'), '30')
-})
-
-test('F2: a large write fails if the role loses its privilege during the copy', async (t) => {
-  const { root, app } = await disturbedRole(
-    t,
-    'pinnedStep',
-    (call) => call === 1,
-    'REVOKE writers FROM app',
-    oldSession(),
-  )
-  assert.equal(await run(app, UPDATE), '42501')
-  assert.equal(await run(root, 'SELECT sum(v) FROM t'), '0')
 })
 
 test('F2: a large statement fails if the role loses its privilege before its snapshot', async (t) => {

@@ -68,8 +68,6 @@ test('F28: a write stays a query if it searches, or if a condition could fail on
     'USING (tenant = 1) WITH CHECK (random() < 2)',
   ])
     assert.deepEqual(await (await underPolicy(policy))(update), asQuery, policy)
-  const before = await underPolicy(undefined, new SqlNode({ engineLevel: 17 }))
-  assert.deepEqual(await before(update), asQuery)
 })
 
 test('F29: hidden rows show neither in the limits of a write plan nor in its EXPLAIN', async (context) => {

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { HALFVEC_LEVEL } from '../../protocol/cluster-versions.ts'
 import { readPostgresBinary } from '../../sql/types/postgres/binary-form.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -45,14 +44,11 @@ test('a search with LIMIT finds the rows of a full sort, also with a column or a
   }
 })
 
-test('F22: an installed extension gets the type with the upgrade, and its other calls keep their meaning', async () => {
-  const node = new SqlNode({ engineLevel: HALFVEC_LEVEL - 1 })
-  const run = connect(node)
+test('F22: the calls that a database had before the type halfvec keep their meaning', async () => {
+  const run = connect(new SqlNode())
   await run(`CREATE EXTENSION vector; CREATE VIEW d AS SELECT l2_normalize('[1,3]') AS v;
     CREATE FUNCTION l2_norm(vector) RETURNS int LANGUAGE sql AS 'SELECT 7';
     CREATE FUNCTION halfvec(vector) RETURNS int LANGUAGE sql AS 'SELECT 8'`)
-  assert.match(await run('CREATE TABLE t (h halfvec(1))'), /the type halfvec/)
-  node.executor.engine.raiseLevel(HALFVEC_LEVEL)
   assert.equal(await run("SELECT '[0.1]'::halfvec, l2_norm('[3,4]'::halfvec)"), '[0.099975586]|5')
   assert.equal(
     await run("SELECT v, l2_norm(v), l2_norm('[1]'), halfvec(v) FROM d"),
@@ -63,10 +59,8 @@ test('F22: an installed extension gets the type with the upgrade, and its other 
 test("F22: a user's type or table named halfvec keeps the name, unless that has a modifier", async () => {
   for (const own of ['TABLE halfvec (a int)', 'TYPE halfvec AS (a int)', 'DOMAIN halfvec AS text'])
     for (const order of [`EXTENSION vector; CREATE ${own}`, `${own}; CREATE EXTENSION vector`]) {
-      const node = new SqlNode({ engineLevel: HALFVEC_LEVEL - 1 })
-      const run = connect(node)
+      const run = connect(new SqlNode())
       assert.equal(await run(`CREATE ${order}; CREATE VIEW v AS SELECT '(1)'::halfvec::text AS t`), '')
-      node.executor.engine.raiseLevel(HALFVEC_LEVEL)
       const query = "SELECT t, '(2)'::public.halfvec, '{(3)}'::_halfvec, '[0.1]'::halfvec(1) FROM v"
       assert.equal(await run(query), '(1)|(2)|{(3)}|[0.099975586]', order)
     }

@@ -1,30 +1,12 @@
 /** Ranges (F44): versions, limits and binary input. postgres/scripts/ranges.sql has PostgreSQL's answers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RANGE_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { readPostgresBinary } from '../../sql/types/postgres/binary-form.ts'
 import { readPostgresText } from '../../sql/types/postgres/text-form.ts'
 import type { RangeTypeKind } from '../../sql/types/sql-type.ts'
 import { LocalSession, runAll } from '../../testing/postgres/local-session.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
-
-test('R7: ranges are refused until the cluster is upgraded', async () => {
-  const node = new SqlNode({ engineLevel: RANGE_TYPES_LEVEL - 1 })
-  const session = new LocalSession(node)
-  const statements = [
-    'CREATE TABLE a (during tstzrange)',
-    'CREATE TABLE b (seats int4multirange[])',
-    'CREATE TABLE c (n int CHECK (int4range(1, 5) @> n))',
-    'CREATE VIEW d AS SELECT nummultirange()',
-    `CREATE VIEW e AS SELECT daterange('empty')`,
-    `CREATE FUNCTION f(anyrange) RETURNS int LANGUAGE sql AS 'SELECT 1'`,
-  ]
-  for (const text of statements) assert.equal(await runAll(session, text), '0A000', text)
-  node.executor.engine.raiseLevel(RANGE_TYPES_LEVEL)
-  for (const text of statements) assert.equal(await runAll(session, text), '', text)
-})
 
 test('R7: a routine with the name of a constructor keeps its calls', async () => {
   const session = new LocalSession()

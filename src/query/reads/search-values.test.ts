@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { CostLimitExceeded, CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { vectorMatches } from '../../sql/functions/postgres/text-search/match.ts'
@@ -15,7 +14,6 @@ import {
 import { readTsQuery, readTsVector } from '../../sql/types/text-search/text-input.ts'
 import { TsVector, tsVectorOf } from '../../sql/types/text-search/tsvector.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex')
 
@@ -90,19 +88,6 @@ test('the deepest query can be used and read back, and larger values are refused
     [`('{' || repeat('1,', 50000) || '1}')::bit(${limits.sqlBits})[]`, '54000'],
   ])
     assert.equal(await stateOf(session, `SELECT ${expression}`), state, expression)
-})
-
-test('the types are refused while a node may not know them, even if the statement does not name them', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: EXTENDED_TYPES_LEVEL - 1 }))
-  for (const expression of [
-    "'{}'::tsvector[]",
-    "B'1'",
-    "array_to_tsvector('{a}')",
-    "numnode('a')",
-    "to_tsquery('a')",
-    "tsquery('a')",
-  ])
-    assert.equal(await stateOf(session, `CREATE TABLE t AS SELECT ${expression} AS c`), '0A000', expression)
 })
 
 test('their overloads do not capture the untyped arguments of other calls', async () => {

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { VECTORS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { postgresBinary, readPostgresBinary } from '../../sql/types/postgres/binary-form.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -134,14 +133,6 @@ test('the extension changes no call on embeddings, and belongs to one database',
   assert.equal(await run(other, 'CREATE EXTENSION vector; DROP EXTENSION vector'), '')
   assert.equal(await run(session, "INSERT INTO t VALUES ('[1,2]') RETURNING v"), '[1,2]')
   assert.deepEqual(await node.rows("SELECT v <-> '[1,0]' FROM t"), [[2]])
-})
-
-test('nothing about vectors is stored below their cluster version', async () => {
-  const node = new SqlNode({ engineLevel: VECTORS_LEVEL - 1 })
-  await node.rows("CREATE TABLE t (id INT PRIMARY KEY, v EMBEDDING(1)); INSERT INTO t VALUES (1, '[2]')")
-  assert.equal(await node.message('ALTER TABLE t CREATE INDEX v USING L2'), 'UPGRADING')
-  assert.match(await run(new LocalSession(node), 'CREATE EXTENSION vector'), /^57P03/)
-  assert.deepEqual(await node.rows("SELECT * FROM vector_search('default.t', 'v', '[1]')"), [['1', 1]])
 })
 
 test("the binary form is pgvector's", () => {

@@ -1,10 +1,8 @@
 /** The settings that connections start with. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CLUSTER_SETTINGS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 async function withShop(): Promise<RoleNode> {
   return new RoleNode().run(
@@ -151,12 +149,6 @@ test('F27: the settings of all roles neither end nor multiply with the schema pu
     namespaces.flatMap((one) => (one.clusterSettings ? one.name : [])),
     ['default'],
   )
-})
-
-test('F27: the settings of all roles wait for their cluster version', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: CLUSTER_SETTINGS_LEVEL - 1 }))
-  const answer = await session.query('ALTER ROLE ALL SET app.x = 1')
-  assert.match('error' in answer ? (answer.error.M ?? '') : '', /runs an older version/)
 })
 
 test('F7: session_replication_role is for administrators, and allows no orphans', async () => {

@@ -1,7 +1,6 @@
 /** Cursors, aggregates and text search configurations in the hands of a role, and during an upgrade. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { USER_AGGREGATES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
@@ -36,19 +35,6 @@ test('F42, F43: an aggregate has no more privileges than its author, and a role 
   assert.equal(await stateOf('SELECT of_root(1)'), '0')
   assert.equal(await stateOf('SELECT public.of_app(1)'), '42501')
   assert.equal(await stateOf("SELECT cfgowner::regrole FROM pg_ts_config WHERE cfgname = 'd'"), 'app')
-})
-
-test('F41 to F43: refcursor, aggregates and text search configurations need their cluster version', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: USER_AGGREGATES_LEVEL - 1 }))
-  for (const text of [
-    'CREATE TABLE t (c refcursor)',
-    "CREATE FUNCTION f(refcursor) RETURNS int LANGUAGE sql AS 'SELECT 1'",
-    'CREATE AGGREGATE a(int) (SFUNC = array_append, STYPE = int[])',
-    'CREATE TEXT SEARCH CONFIGURATION c (COPY = simple)',
-  ]) {
-    const answer = await session.query(text)
-    assert.match(('error' in answer && answer.error.C) || '', /0A000|57P03/, text)
-  }
 })
 
 test('F40: a deferred trigger has no more privileges than the code that caused its event', async () => {

@@ -4,9 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { InteractiveClient, SqlRequest } from '../../api/sql.ts'
-import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
-import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
@@ -22,8 +20,8 @@ function block(body: string, declarations = ''): string {
   return `DO $$ ${declarations && `DECLARE ${declarations}`} BEGIN ${body} END $$`
 }
 
-async function start(engineLevel = ENGINE_LEVEL) {
-  const node = new SqlNode({ engineLevel, clock: realClock })
+async function start() {
+  const node = new SqlNode({ clock: realClock })
   await node.rows('CREATE TABLE t (id INT PRIMARY KEY, n INT, s TEXT); INSERT INTO t (id, n) VALUES (1, 0)')
   const answer = (text: string, request: Partial<SqlRequest> = {}, options: Partial<ExecuteOptions> = {}) =>
     node.answer(text, [], options, { dialect: 'postgres', ...request })
@@ -48,7 +46,6 @@ test('P26: a block in a request is atomic, and its effect is true', async () => 
   assert.equal(await ask(block(`${ADD} EXECUTE 'COMMIT';`)), '0A000 none 3')
   assert.equal(await ask(block(`EXECUTE 'EXECUTE AS USER ''ann'' (SELECT 1)';`)), '0A000 none 3')
   assert.equal(node.executor.sql.countedBytes, 0)
-  assert.equal(await (await start(TRANSACTIONS_LEVEL - 1)).ask(block(ADD)), '57P03 none 0')
 })
 
 test('a commit whose reply is lost has an unknown effect', async (t) => {

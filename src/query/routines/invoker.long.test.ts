@@ -5,10 +5,8 @@ import { setImmediate as tick } from 'node:timers/promises'
 import type { SqlRequest } from '../../api/sql.ts'
 import type { AccountRole } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
-import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
-import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { reportOf } from '../runtime/reports.ts'
@@ -417,25 +415,6 @@ test('F2: a snapshot does not keep the old body of a routine', async (t) => {
   assert.equal(await ask(root, 'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT f() FROM t'), '1')
   await connect().query(define(2))
   assert.equal(await ask(root, 'SELECT f()'), '2')
-})
-
-test('F6: a statement that starts again leaves the effects of one run', async (t) => {
-  const body = `IF $1 = 1 THEN RAISE NOTICE 'once'; PERFORM bump(), pg_advisory_lock(1), pg_advisory_lock(nextval('s'));
-    PERFORM set_config('app.runs', current_setting('app.runs') || 'x', false); END IF; RETURN $1;`
-  const schema = `CREATE TABLE large (a int); CREATE SEQUENCE s START 10; SET app.runs = ''`
-  // L15: with layers, a statement that turns out to be large does not start again.
-  const old = new SqlNode({ clock: realClock, engineLevel: LAYERS_LEVEL - 1 })
-  const { root } = await start(t, plpgsql('FUNCTION f(int) RETURNS int', body) + schema, old)
-  t.after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 50 }))
-  const connection = await root.connection()
-  const output = new RecordedOutput(connection)
-  connection.query('INSERT INTO large SELECT f(i) FROM generate_series(1, 120) i', output)
-  assert.deepEqual([await output.ended, output.notices.length], [null, 1])
-  assert.equal(
-    await ask(root, "SELECT n, current_setting('app.runs'), pg_advisory_unlock(1) FROM t"),
-    '1 x t',
-  )
-  assert.equal(await ask(root, "SELECT objid FROM pg_locks WHERE locktype = 'advisory'"), '11')
 })
 
 test('P20: a procedure whose commit has an unknown outcome ends its connection, even if it is canceled', async (t) => {

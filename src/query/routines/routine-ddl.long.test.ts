@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AccountRole } from '../../engine/accounts/account.ts'
 import type { Task } from '../../lib/scheduler.ts'
-import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
@@ -163,12 +162,6 @@ test('Q11: creating a routine does not bind thousands of statements in one step'
   assert.equal(await create(`AS 'TABLE absent; ${many}'`), '42P01')
   assert.equal(await create(`AS '${many} TABLE absent'`), '')
   assert.equal(await run('CALL p()'), '42P01')
-})
-
-test('R7: no routine is stored while a node may not know the format', async () => {
-  const run = sessionOn(new SqlNode({ engineLevel: ROUTINES_LEVEL - 1 }))
-  assert.equal(await run('CREATE FUNCTION f() RETURNS int RETURN 1'), '0A000')
-  assert.equal(await run('DROP FUNCTION IF EXISTS f(box)'), '')
 })
 
 test('F1: the values of a temporary routine do not move to other columns when theirs is dropped', async () => {

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -78,25 +77,4 @@ test('an error names its function and statement', async () => {
   const output = new RecordedOutput(connection)
   connection.query('SELECT f(0)', output)
   assert.equal((await output.ended)?.context, 'SQL function "f" statement 2')
-})
-
-test('a temporary function returns rows of a table before the cluster has stored routines', async () => {
-  const node = new SqlNode({ engineLevel: ROUTINES_LEVEL - 1 })
-  const session = new LocalSession(node)
-  await ask(session, 'CREATE TABLE t (id serial PRIMARY KEY, name text UNIQUE)')
-  const text = `CREATE OR REPLACE FUNCTION pg_temp.f(OUT response t, OUT caught text) RETURNS record AS $$
-    BEGIN INSERT INTO t (name) VALUES ('a') RETURNING * INTO response; caught := 'none';
-    EXCEPTION WHEN unique_violation THEN caught := SQLSTATE; END $$ LANGUAGE plpgsql;
-    SELECT (f.response).name, pg_typeof(response), caught FROM pg_temp.f()`
-  assert.equal(await ask(session, text), 'a record none')
-  assert.equal(await ask(session, text), ' record 23505')
-  const user = new LocalSession(node, { principal: new TestAccount('ann', 'user').principal })
-  assert.equal(await ask(user, text), '42704')
-})
-
-test('a view has ROWS FROM only when every node can read it', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: ROUTINES_LEVEL - 1 }))
-  const query = 'SELECT * FROM ROWS FROM (generate_series(1, 2))'
-  assert.equal(await ask(session, query), '1 2')
-  assert.equal(await ask(session, `CREATE VIEW v AS ${query}`), '0A000')
 })

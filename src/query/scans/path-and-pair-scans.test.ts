@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LocalSession, runAll } from '../../testing/postgres/local-session.ts'
 import { CountingSession } from '../../testing/queries/counting-session.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const EXTENSIONS = 'CREATE EXTENSION hstore; CREATE EXTENSION ltree'
 /** It is longer than a token. */
@@ -70,10 +69,4 @@ test('F46: matching does not backtrack or recurse, and refuses what would take t
   assert.equal((await session.run(`SELECT 1 WHERE ${path(1)} @ ${nested}`)).length, 1)
   const other = new LocalSession()
   assert.equal(await runAll(other, `${EXTENSIONS}; SELECT ${path(20_000)} ~ ${stars(10_000)}`), '54000')
-})
-
-test('R7: hstore and ltree cannot be created until the cluster is upgraded', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: 17 }))
-  for (const name of ['hstore', 'ltree'])
-    assert.equal(await runAll(session, `CREATE EXTENSION ${name}`), '57P03')
 })

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { COLLATIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { textOrder } from '../../sql/collation/orders.ts'
 import { withCurrentNames } from '../../sql/printer/current-names.ts'
 import { SchemaDdl } from '../../sql/printer/object-ddl.ts'
@@ -110,21 +109,8 @@ test("D18: checks, policies, functions and views follow their database's locale"
   assert.equal(await run(SORTED), 'apple a z Cherry')
 })
 
-test('D18: collations wait for their cluster version, and what was ignored before stays ignored', async () => {
-  const node = new SqlNode({ engineLevel: COLLATIONS_LEVEL - 1 })
-  const run = connect(node)
-  assert.match(await run('CREATE COLLATION c FROM "C"'), /^57P03/)
-  assert.match(await run(`SELECT 'a' COLLATE "en_US"`), /^0A000/)
-  await run("CREATE DATABASE old LOCALE 'en_US.UTF-8'")
-  const created =
-    await run(`CREATE TABLE t (n int COLLATE "C", code text COLLATE "C"); INSERT INTO t VALUES (1, 'é');
-    CREATE VIEW v AS SELECT upper(code COLLATE "C") FROM t`)
-  assert.equal(created, '')
-  const { definitions } = node.executor.engine.tables
-  assert.equal(definitions.database('old')?.locale, undefined)
-  assert.deepEqual(node.table('t').columns[1]?.type, { kind: 'text' })
-  const view = definitions.member('default', 'v')
-  assert.deepEqual(view?.kind === 'view' && view.references, [])
+test('D18: a COLLATE that an earlier release has ignored stays ignored', () => {
+  const { definitions } = new SqlNode().executor.engine.tables
   const source = `upper('é' COLLATE pg_catalog."C")`
   assert.match(withCurrentNames({ source, references: [] }, { columns: [] }, definitions), /^upper\('é' *\)$/)
 })

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { COMPOSITE_COLUMNS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { FieldReader } from '../../sql/copy/copy-values.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
@@ -102,12 +101,4 @@ test('F10: COPY rounds the fields of a composite value to their types', () => {
   const element: SqlType = { kind: 'record', named, fields: [{ name: 'price', type: price }] }
   const reader = new FieldReader({ kind: 'array', element }, { timeZone: 'UTC' })
   assert.deepEqual(reader.ofText('{(1.26)}'), [[{ units: 13n, scale: 1 }]])
-})
-
-test('F10: such columns are refused below their cluster version', async () => {
-  await assertOutcomes(new LocalSession(new SqlNode({ engineLevel: COMPOSITE_COLUMNS_LEVEL - 1 })), [
-    [TYPES],
-    ['CREATE TABLE t (list small[])', /^0A000 a column of the type small/],
-    ['CREATE TABLE t AS SELECT NULL::box2 AS b', /^0A000 a column of the type box2/],
-  ])
 })

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { afterEach, describe, test } from 'node:test'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { SeededRandom } from '../../lib/random.ts'
-import { TRAILERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { until } from '../../testing/live/live-node.ts'
@@ -58,8 +57,8 @@ class FillNode extends SqlNode {
   /** The fill commands that wait. Null unless they have to. */
   held: (() => void)[] | null = null
 
-  constructor(engineLevel: number) {
-    super({ engineLevel, clock: realClock })
+  constructor() {
+    super({ clock: realClock })
     const { executor } = this.withBackfill()
     const execute = executor.execute.bind(executor)
     executor.execute = (command, options, done) => {
@@ -99,11 +98,11 @@ class FillNode extends SqlNode {
 }
 
 /** A batch has seven rows. */
-async function setUp(engineLevel = TRAILERS_LEVEL): Promise<{ node: FillNode; client: Client }> {
-  const node = new FillNode(engineLevel)
+async function setUp(): Promise<{ node: FillNode; client: Client }> {
+  const node = new FillNode()
   const client = node.connect()
   assert.equal(await client.run(...SCHEMA), '')
-  if (engineLevel >= TRAILERS_LEVEL) restoreLimits = lowerLimits({ sqlChangedRows: 7 })
+  restoreLimits = lowerLimits({ sqlChangedRows: 7 })
   return { node, client }
 }
 
@@ -135,15 +134,6 @@ describe('F16: outside a transaction', { timeout: 60_000 }, () => {
     assert.equal(await finish(), '')
     const search = 'SELECT id FROM t WHERE f(n) = -7'
     assert.equal(await client.run('CREATE INDEX ON t (other)', 'SET enable_seqscan = off', search), '7')
-  })
-
-  test('below cluster version 18, the table is rewritten', async () => {
-    const { node, client } = await setUp(TRAILERS_LEVEL - 1)
-    const { id } = node.table('t')
-    assert.equal(await client.run('CREATE INDEX CONCURRENTLY i ON t (f(n))'), '')
-    assert.match(client.notices[0]?.message ?? '', /rewritten/)
-    assert.notEqual(node.table('t').id, id)
-    await client.verify()
   })
 
   test('random writes and transactions during the fill never wait, and are all indexed', async () => {

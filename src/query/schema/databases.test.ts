@@ -208,11 +208,3 @@ test('ALTER TABLE on an index or view requires the privileges of ALTER INDEX or 
   for (const name of ['t_pkey', 'v'])
     assert.equal(await run(ann, `ALTER TABLE ${name} RENAME TO other`), '42501')
 })
-
-test('R7: what cluster version 16 cannot apply is refused there', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: 16 }))
-  await run(session, 'CREATE TABLE t (a int, b int)')
-  for (const constraint of ['CHECK (a > 0) NOT VALID', 'PRIMARY KEY (a) INCLUDE (b)'])
-    assert.equal(await run(session, `ALTER TABLE t ADD ${constraint}`), '0A000')
-  assert.notEqual(await run(session, 'CREATE DATABASE copy TEMPLATE postgres'), '')
-})

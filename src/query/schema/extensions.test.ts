@@ -3,11 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import {
-  EXTENDED_TYPES_LEVEL,
-  RELEASE_19_LEVEL,
-  UUID_FUNCTIONS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
@@ -24,21 +20,14 @@ function connect(...options: ConstructorParameters<typeof LocalSession>): (text:
   }
 }
 
-test('F22: an extension needs its cluster version, and the error for an unknown one lists them all', async () => {
-  const node = new SqlNode({ engineLevel: EXTENDED_TYPES_LEVEL - 1 })
+test('F22: the error for an unknown extension lists them all', async () => {
+  const node = new SqlNode()
   const hintOf = async (text: string): Promise<string> => {
     const { error } = await node.answer(text, [], {}, { dialect: 'postgres' })
     return error?.kind === 'sql' ? `${error.failure.values.at(-1)}` : ''
   }
-  assert.match(await connect(node)('CREATE EXTENSION pgcrypto'), /^57P03/)
   assert.match(await hintOf('CREATE EXTENSION bloom'), /btree_gin, btree_gist, citext, .*, vector/)
   assert.match(await hintOf("SELECT digest('a', 'md5')"), /CREATE EXTENSION pgcrypto/)
-})
-
-test('F22: the newer functions of uuid-ossp wait for their cluster version', async () => {
-  const run = connect(new SqlNode({ engineLevel: UUID_FUNCTIONS_LEVEL - 1 }))
-  assert.match(await run('CREATE TABLE t (id uuid DEFAULT uuid_generate_v1())'), /^0A000 uuid_generate_v1/)
-  assert.equal(await run('CREATE TABLE t (id uuid DEFAULT uuid_generate_v4())'), '')
 })
 
 test("F22: uuid-ossp is listed while a definition uses it, but not for an application's own function", async () => {
@@ -51,7 +40,7 @@ test("F22: uuid-ossp is listed while a definition uses it, but not for an applic
 })
 
 test('F22: CREATE EXTENSION succeeds without a record where uuid-ossp cannot be recorded', async () => {
-  const node = new SqlNode({ engineLevel: UUID_FUNCTIONS_LEVEL })
+  const node = new SqlNode({ engineLevel: RELEASE_19_LEVEL - 1 })
   const [root, user] = [connect(node), connect(node, { principal: new TestAccount('ann', 'user').principal })]
   const create = 'CREATE EXTENSION "uuid-ossp"'
   const listed = "SELECT count(*) FROM pg_extension WHERE extname = 'uuid-ossp'"

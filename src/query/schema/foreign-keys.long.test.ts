@@ -1,7 +1,6 @@
 /** Tests of foreign keys that dialect scripts cannot express: concurrent sessions, privileges and hidden indexes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -172,11 +171,4 @@ test('Q12: a key gives a user no power over other tables, and shows no hidden ro
     ],
   ] as const)
     assert.match(await node.message(text, principal), message)
-})
-
-test('R7: a foreign key waits for the cluster version', async () => {
-  const node = new SqlNode({ engineLevel: TRANSACTIONS_LEVEL - 1 })
-  await node.rows('CREATE TABLE p (id INT PRIMARY KEY)')
-  assert.equal(await node.message('CREATE TABLE c (id INT PRIMARY KEY REFERENCES p)'), 'UPGRADING')
-  assert.equal(await node.message('ALTER TABLE p ADD up INT REFERENCES p'), 'UPGRADING')
 })

@@ -1,10 +1,9 @@
 /** GIN indexes (F19): their entries on every write path, and their limits, which are lowered here. */
 
 import assert from 'node:assert/strict'
-import { after, before, test } from 'node:test'
+import { after, before, type TestContext, test } from 'node:test'
 import { GinWriter } from '../../engine/write-plans/gin-writer.ts'
 import { must } from '../../lib/assert.ts'
-import { LAYERS_LEVEL, VECTOR_INDEXES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { decodeMessage } from '../../raft/message-codec.ts'
 import { substitutionNotice } from '../../sql/ddl/index-methods.ts'
@@ -14,7 +13,6 @@ import { orThrow } from '../../testing/or-throw.ts'
 import { intercept, patch } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { ANN, BOB, TaskCluster } from '../../testing/queries/task-cluster.ts'
 import { PeerLink } from '../../transport/link.ts'
 
@@ -37,12 +35,10 @@ class Database extends LocalSession {
     return new Database().run(TABLE, ...statements)
   }
 
-  /** L15: it copies a table whose tokens are too many for a commit. */
-  static belowLayers(...statements: readonly string[]): Promise<Database> {
-    return new Database(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }).withBackfill()).run(
-      TABLE,
-      ...statements,
-    )
+  /** Returns a function that says whether a commit has been too large for one log entry since this call. */
+  watchLayers(t: TestContext): () => boolean {
+    const { mock } = t.mock.method(this.node.executor, 'execute')
+    return () => mock.calls.some(({ arguments: [command] }) => command.spec.name === 'internal|stagelayer')
   }
 
   async run(...statements: readonly string[]): Promise<this> {
@@ -93,7 +89,7 @@ test('F21: BRIN on a scalar builds a B-tree, and GiST on a tsvector builds a GIN
   assert.equal(db.entries.length, 1 + 3)
 })
 
-test('F21: a vector index has no entries, gives a notice, and requires its cluster version', async () => {
+test('F21: a vector index has no entries, and gives a notice', async () => {
   const setup = [
     'CREATE EXTENSION vector',
     'ALTER TABLE t ADD v vector(2)',
@@ -103,8 +99,6 @@ test('F21: a vector index has no entries, gives a notice, and requires its clust
   const db = await Database.with(...setup, create, "INSERT INTO t (id, v) VALUES (2, '[3,4]')")
   assert.deepEqual(db.entries, [])
   assert.match(substitutionNotice(must(db.node.table('t').indexes[0], 'index')) ?? '', /searches are exact/)
-  const old = await new Database(new SqlNode({ engineLevel: VECTOR_INDEXES_LEVEL - 1 })).run(TABLE, ...setup)
-  assert.match(await old.error(create), /^0A000 .*before cluster version 18/)
 })
 
 test('F19: an update writes only the difference', async (t) => {
@@ -163,29 +157,25 @@ const LARGE_WRITES = {
 for (const [name, statements] of Object.entries(LARGE_WRITES)) {
   test(`F19, P23: too many tokens in ${name} make a transaction large`, async () => {
     assert.equal((await Database.with(...statements)).entries.length, 400)
-    const db = await Database.belowLayers()
-    const { id } = db.node.table('t')
-    assert.equal((await db.run(...statements)).entries.length, 400)
-    assert.notEqual(db.node.table('t').id, id)
   })
 }
 
-test('F19: a row counts once in a transaction, and not at all if its indexed values stay', async () => {
-  const db = await Database.belowLayers(load(1, 20))
-  const { id } = db.node.table('t')
+test('F19: a row counts once in a transaction, and not at all if its indexed values stay', async (t) => {
+  const db = await Database.with(load(1, 20))
+  const isLarge = db.watchLayers(t)
   await db.run('BEGIN', INDEX, 'COMMIT', 'BEGIN', 'UPDATE t SET n = 1')
   for (let from = 1; from < 10; from++) await db.run(`UPDATE t SET a = ${tags(20, from)} WHERE id = 1`)
   assert.equal((await db.run('COMMIT')).entries.length, 400)
-  assert.equal(db.node.table('t').id, id)
+  assert.equal(isLarge(), false)
   assert.match(await db.node.message('DELETE FROM t WHERE n = 1'), /sqlChangedTokens/)
 })
 
-test('F19: a token that an update keeps counts once, but only if the committed row has it', async () => {
-  const db = await Database.belowLayers(INDEX, load(1, 4))
-  const { id } = db.node.table('t')
+test('F19: a token that an update keeps counts once, but only if the committed row has it', async (t) => {
+  const db = await Database.with(INDEX, load(1, 4))
+  const isLarge = db.watchLayers(t)
   const shift = (from: number): string => `UPDATE t SET a = ${tags(20, from)}`
   await db.run(shift(1), 'BEGIN', shift(2), 'COMMIT')
-  assert.equal(db.node.table('t').id, id)
+  assert.equal(isLarge(), false)
   await db.run(
     'BEGIN',
     `${shift(50)} WHERE id < 4`,
@@ -193,7 +183,7 @@ test('F19: a token that an update keeps counts once, but only if the committed r
     `${shift(51)} WHERE id = 4`,
     'COMMIT',
   )
-  assert.notEqual(db.node.table('t').id, id)
+  assert.equal(isLarge(), true)
   assert.equal(db.entries.length, 80)
 })
 

@@ -4,7 +4,6 @@ import { test } from 'node:test'
 import { readJob, writeJob } from '../../engine/tables/maintenance/codec.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import { JOB_CAUSE_LEVEL } from '../../protocol/cluster-versions.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -16,35 +15,29 @@ async function stateOf(node: SqlNode, value: string, change: string): Promise<st
   return 'error' in answer ? answer.error.C : ''
 }
 
-for (const level of [JOB_CAUSE_LEVEL - 1, JOB_CAUSE_LEVEL]) {
-  test(`Q18: a failed validation has the SQLSTATE of its cause at cluster version ${level}`, async () => {
-    for (const [value, change, state] of [
-      ["''", 'ALTER n SET NOT NULL', '23502'],
-      ["''", 'ADD FOREIGN KEY (p) REFERENCES t', '23503'],
-      ["''", 'ADD UNIQUE (p)', '23505'],
-      ["''", 'ADD CHECK (p < 0)', '23514'],
-      ["''", 'ADD CHECK (p / n > 0)', '22012'],
-      ["repeat('x', 9000)", 'ADD UNIQUE (s)', '22000'],
-      ["'it violates a rule'", 'ADD CHECK (s::int > 0)', '22P02'],
-    ] as const)
-      assert.equal(
-        await stateOf(new SqlNode({ engineLevel: level }).withBackfill(), value, change),
-        state,
-        change,
-      )
-  })
+test('Q18: a failed validation has the SQLSTATE of its cause', async () => {
+  for (const [value, change, state] of [
+    ["''", 'ALTER n SET NOT NULL', '23502'],
+    ["''", 'ADD FOREIGN KEY (p) REFERENCES t', '23503'],
+    ["''", 'ADD UNIQUE (p)', '23505'],
+    ["''", 'ADD CHECK (p < 0)', '23514'],
+    ["''", 'ADD CHECK (p / n > 0)', '22012'],
+    ["repeat('x', 9000)", 'ADD UNIQUE (s)', '22000'],
+    ["'it violates a rule'", 'ADD CHECK (s::int > 0)', '22P02'],
+  ] as const)
+    assert.equal(await stateOf(new SqlNode().withBackfill(), value, change), state, change)
+})
 
-  test(`the saved state keeps the cause of a job only from version 17 on: version ${level}`, async () => {
-    const node = new SqlNode({ engineLevel: level }).withBackfill()
-    await stateOf(node, "''", 'ADD CHECK (p / n > 0)')
-    const job = node.executor.engine.tables.maintenance.job(1)
-    assert.equal(job?.state, 'failed')
-    assert.equal(job.cause !== undefined, level >= JOB_CAUSE_LEVEL)
-    const writer = new ByteWriter()
-    writeJob(writer, job)
-    assert.deepEqual(readJob(new ByteReader(writer.finish())), job)
-  })
-}
+test('the saved state keeps the cause of a job', async () => {
+  const node = new SqlNode().withBackfill()
+  await stateOf(node, "''", 'ADD CHECK (p / n > 0)')
+  const job = node.executor.engine.tables.maintenance.job(1)
+  assert.equal(job?.state, 'failed')
+  assert.notEqual(job.cause, undefined)
+  const writer = new ByteWriter()
+  writeJob(writer, job)
+  assert.deepEqual(readJob(new ByteReader(writer.finish())), job)
+})
 
 test('a NULL in a USER table fails SET NOT NULL with 23502, and a check with 23514', async () => {
   const session = new LocalSession()

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { until } from '../../testing/live/live-node.ts'
 import { LiveQueryMirror } from '../../testing/live/mirror.ts'
@@ -143,15 +142,4 @@ test('P22, Q12: an index on a USER table covers all owners, and its failure show
   assert.equal(await run(session, 'ROLLBACK', 'BEGIN', 'CREATE UNIQUE INDEX ON t (v)', 'COMMIT'), '')
   await assert.rejects(node.rowsAs(bob, "INSERT INTO t VALUES (3, 'b', '')"), { code: 'DUPLICATE_VALUE' })
   assert.equal(await run(session, 'ALTER TABLE t ADD n serial'), '0A000')
-})
-
-test('R7: no table is rewritten before the cluster is upgraded', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: TRANSACTIONS_LEVEL - 1 }))
-  await run(
-    session,
-    'CREATE TABLE t (v int)',
-    'ALTER TABLE t ALTER v TYPE text',
-    "INSERT INTO t VALUES ('1')",
-  )
-  assert.equal(await run(session, 'ALTER TABLE t ADD PRIMARY KEY (v)'), '0A000')
 })

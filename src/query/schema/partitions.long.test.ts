@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { SeededRandom } from '../../lib/random.ts'
-import { TABLE_HISTORY_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { Schema } from '../../sql/schema/schema.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
@@ -12,7 +11,6 @@ import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
 import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 import { fieldsOf } from '../../testing/postgres/wire-client.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { setTableVersions } from '../../testing/queries/table-versions.ts'
 
 after(lowerRowLimit())
@@ -330,14 +328,6 @@ test('F23: partitions come and go, and rows keep their layouts, beyond 65,535 ve
   await setTableVersions(session.node, 16_000_000)
   assert.equal(await run(session, 'ALTER TABLE t DROP c2'), '54000')
   assert.equal(await run(session, 'UPDATE t SET c4 = 1', 'SELECT sum(c4) FROM rest'), '4')
-})
-
-test('R7: no table exceeds 65,000 versions while a member may read only two bytes of them', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: TABLE_HISTORY_LEVEL - 1 }))
-  await run(session, 'CREATE TABLE t (id int)')
-  await setTableVersions(session.node, 64_999)
-  assert.equal(await run(session, 'ALTER TABLE t ADD a int'), '')
-  assert.equal(await run(session, 'ALTER TABLE t ADD b int'), '54000')
 })
 
 test('F23: a large write goes on if a partition is dropped while it waits for the parent', async () => {

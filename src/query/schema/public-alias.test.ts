@@ -69,11 +69,9 @@ test('P3: a view keeps its table when a separate public is created later', async
   assert.deepEqual(await node.rows('SELECT id FROM v'), [[1]])
 })
 
-test('P3: public is missing after DROP SCHEMA public, and below cluster version 18', async () => {
-  const dropped = new SqlNode()
-  await new LocalSession(dropped).query('DROP SCHEMA public')
-  for (const node of [dropped, new SqlNode({ engineLevel: 17 })]) {
-    await withNotes(node)
-    await assert.rejects(node.rows('SELECT id FROM public.notes'), { code: 'TABLE_NOT_FOUND' })
-  }
+test('P3: public is missing after DROP SCHEMA public', async () => {
+  const node = new SqlNode()
+  await new LocalSession(node).query('DROP SCHEMA public')
+  await withNotes(node)
+  await assert.rejects(node.rows('SELECT id FROM public.notes'), { code: 'TABLE_NOT_FOUND' })
 })

@@ -2,13 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
-import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { answerText } from '../../testing/postgres/wire-client.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const FAMILY = `CREATE TABLE parents (id int PRIMARY KEY, n int);
   CREATE TABLE children (id int PRIMARY KEY, parent int REFERENCES parents ON DELETE CASCADE);
@@ -130,20 +128,6 @@ test('the number and the size of triggers are limited', async () => {
     trigger('more', 'parents'),
     trigger('g', 'children', `f('${'x'.repeat(limits.sqlTriggerLength)}')`),
   )
-})
-
-test('R7: triggers and DISABLE TRIGGER ALL wait for the cluster version', async () => {
-  const node = new SqlNode({ engineLevel: ROUTINES_LEVEL - 1 })
-  await expect(
-    new LocalSession(node),
-    null,
-    FAMILY,
-    'ALTER TABLE parents DISABLE TRIGGER USER, ENABLE TRIGGER ALL',
-  )
-  for (const text of [trigger('g', 'parents'), 'ALTER TABLE parents DISABLE TRIGGER ALL']) {
-    const { error } = await node.answer(text, [], {}, { dialect: 'postgres' })
-    assert.equal(error?.kind === 'cluster' && error.code, 'UPGRADING')
-  }
 })
 
 test('a copy of a database has triggers that call its own functions', async () => {

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import { checkAllTables } from '../../testing/engine/table-invariants.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
@@ -16,8 +15,7 @@ async function run(node: SqlNode, text: string): Promise<string> {
   return 'error' in answer ? `${answer.error.C}` : answer.rows.join(';')
 }
 
-test('NULLS NOT DISTINCT requires its cluster version, and cannot be deferred', async () => {
-  assert.equal(await run(new SqlNode({ engineLevel: EXTENDED_DDL_LEVEL - 1 }), TABLE), '0A000')
+test('NULLS NOT DISTINCT cannot be deferred', async () => {
   const node = new SqlNode()
   await run(node, `${TABLE}; CREATE UNIQUE INDEX i ON t (id) NULLS NOT DISTINCT`)
   assert.equal(await run(node, 'ALTER TABLE t ADD UNIQUE NULLS NOT DISTINCT (u) DEFERRABLE'), '0A000')

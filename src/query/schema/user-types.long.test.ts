@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict'
 import { afterEach, test } from 'node:test'
 import type { SqlConnectionOptions } from '../../api/sql-connection.ts'
-import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { ObjectDdl } from '../../sql/printer/ddl-objects.ts'
 import { SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import { rowTypeOfRelation } from '../../sql/schema/user-types.ts'
 import { postgresBinary, readPostgresBinary } from '../../sql/types/postgres/binary-form.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
+import { storeWithoutReferences } from '../../testing/queries/early-views.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 /** Returns the rows, or the SQLSTATE of the error. */
@@ -143,14 +143,6 @@ test('a row has a binary form, which is refused if it is cut short', async () =>
     assert.throws(() => readPostgresBinary(bytes.subarray(0, length), type), { code: 'INVALID_BINARY' })
 })
 
-test('an older cluster version stores none of the new types', async () => {
-  const root = connect(new SqlNode({ engineLevel: EXTENDED_TYPES_LEVEL - 1 }))
-  assert.equal(await root('CREATE DOMAIN d AS int'), '57P03')
-  assert.equal(await root('CREATE TYPE c AS (a int)'), '57P03')
-  await root('CREATE TABLE t (a int)')
-  assert.equal(await root('INSERT INTO t VALUES (1) RETURNING pg_typeof(t)'), 'record')
-})
-
 test('newer functions do not take over the calls of built-in ones, even in the generated DDL', async () => {
   const node = new SqlNode().withBackfill()
   const [root, restored] = [connect(node), connect(new SqlNode().withBackfill())]
@@ -210,9 +202,9 @@ test('the text of a view has the casts of ROW that PostgreSQL requires', async (
 })
 
 test('a view from an older cluster version keeps its anonymous rows', async () => {
-  const node = new SqlNode({ engineLevel: EXTENDED_TYPES_LEVEL - 1 })
+  const node = new SqlNode()
   const query = 'SELECT to_json(coalesce(ROW(2), t))::text FROM t'
   await connect(node)(`CREATE TABLE t (a int); INSERT INTO t VALUES (1); CREATE VIEW kept AS ${query}`)
-  node.executor.engine.raiseLevel(EXTENDED_TYPES_LEVEL)
+  await storeWithoutReferences(node, 'kept')
   assert.equal(await connect(node)(`SELECT *, (${query}) FROM kept`), '{"f1":2},{"a":2}')
 })

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { VIEW_ROWS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { viewText } from '../../sql/binder/view-inputs.ts'
 import { exportedQuery } from '../../sql/printer/deparse/exported-view.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { storeWithoutReferences } from '../../testing/queries/early-views.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 async function withItems(): Promise<SqlNode> {
@@ -115,16 +115,11 @@ test('F10: a view over a function keeps its columns in a dump and an export afte
     assert.equal(String(await node.rows(`SELECT * FROM ${view}`)), '1,a,1')
 })
 
-test('a view cannot expand a star in VALUES while older nodes would not', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: 16 }))
-  const answer = await session.query('CREATE VIEW v AS SELECT (VALUES (t.*))::text FROM (SELECT 1) t')
-  assert.match(JSON.stringify(answer), /0A000/)
-})
-
-test('a whole row keeps its columns while a node may not know how to follow its table', async () => {
-  const node = new SqlNode({ engineLevel: VIEW_ROWS_LEVEL - 1 })
+test('a whole row keeps its columns in a view that an early release has stored', async () => {
+  const node = new SqlNode()
   await node.rows('CREATE TABLE item (id INT PRIMARY KEY); INSERT INTO item VALUES (1)')
   await new LocalSession(node).query('CREATE VIEW kept AS SELECT to_json(item)::text FROM item')
+  await storeWithoutReferences(node, 'kept')
   await node.rows('ALTER TABLE item ADD COLUMN more INT')
   assert.deepEqual(await node.rows('SELECT * FROM kept'), [['{"id":1}']])
 })

@@ -2,14 +2,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as tick } from 'node:timers/promises'
-import { SEQUENCE_LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { answerText } from '../../testing/postgres/wire-client.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 /** Runs `rival` while `query` waits for its client, after all its calls. Returns the next value of s after both. */
-async function nextAfter(engineLevel: number, query: string, rival: string): Promise<string> {
-  const other = new LocalSession(new SqlNode({ engineLevel }).withBackfill())
+async function nextAfter(query: string, rival: string): Promise<string> {
+  const other = new LocalSession(new SqlNode().withBackfill())
   await other.query('CREATE SEQUENCE s; CREATE SEQUENCE t')
   const connection = await new LocalSession(other.node).connection()
   const output = new RecordedOutput(connection)
@@ -26,26 +25,19 @@ async function nextAfter(engineLevel: number, query: string, rival: string): Pro
 /** Its last block has the values 4 to 7. */
 const drawFour = (name: string): string => `SELECT nextval('${name}') FROM generate_series(1, 4)`
 
-for (const level of [SEQUENCE_LOCKS_LEVEL - 1, SEQUENCE_LOCKS_LEVEL]) {
-  test(`F4: at version ${level}, returning unused values never undoes a setval`, async () => {
-    for (const rival of ["SELECT setval('s', 7)", "SELECT setval('s', 6), nextval('s')"])
-      assert.equal(await nextAfter(level, drawFour('s'), rival), '8', rival)
-  })
+test('F4: returning unused values never undoes a setval', async () => {
+  for (const rival of ["SELECT setval('s', 7)", "SELECT setval('s', 6), nextval('s')"])
+    assert.equal(await nextAfter(drawFour('s'), rival), '8', rival)
+})
 
-  test(`F4: at version ${level}, a draw from another sequence does not cancel a setval`, async () => {
-    const query = `SELECT setval('s', nextval('s'), false) UNION ALL ${drawFour('t')}`
-    assert.equal(await nextAfter(level, query, "SELECT nextval('t')"), '1')
-  })
+test('F4: a draw from another sequence does not cancel a setval', async () => {
+  const query = `SELECT setval('s', nextval('s'), false) UNION ALL ${drawFour('t')}`
+  assert.equal(await nextAfter(query, "SELECT nextval('t')"), '1')
+})
 
-  test(`F4: at version ${level}, a session that is alone sees no gap`, async () => {
-    const query = `SELECT setval('s', 10) UNION ALL ${drawFour('s')}`
-    assert.equal(await nextAfter(level, query, 'SELECT 1'), '15')
-  })
-}
-
-test('F4: without generations, a long query leaves the rest of its block as a gap', async () => {
-  const query = "SELECT max(nextval('s')) FROM generate_series(1, 101)"
-  assert.equal(await nextAfter(SEQUENCE_LOCKS_LEVEL - 1, query, 'SELECT 1'), '103')
+test('F4: a session that is alone sees no gap', async () => {
+  const query = `SELECT setval('s', 10) UNION ALL ${drawFour('s')}`
+  assert.equal(await nextAfter(query, 'SELECT 1'), '15')
 })
 
 test('P6: a query that has sent rows keeps others from altering its sequence until it ends', async () => {

@@ -3,10 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SqlConnectionOptions } from '../../api/sql-connection.ts'
-import { NEWER_SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { answerLines } from '../../testing/postgres/scripts.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const asking = (version: string): Partial<SqlConnectionOptions> => ({
   settings: new Map([['postgres_version', version]]),
@@ -62,20 +60,6 @@ test('P29: sessions of two versions share no plans or catalog rows, and read the
   }
 })
 
-test('P29: stored text cannot read a catalog with newer columns until the cluster is upgraded', async () => {
-  const node = new SqlNode({ engineLevel: NEWER_SQL_LEVEL - 1 })
-  const [old, newest] = [new LocalSession(node), new LocalSession(node, asking('18'))]
-  await old.query('CREATE TABLE t (a int); CREATE VIEW a AS SELECT relname FROM pg_class')
-  for (const text of [
-    'CREATE VIEW b AS SELECT relname FROM pg_class',
-    'CREATE POLICY p ON t USING (EXISTS (SELECT FROM pg_class))',
-    'CREATE FUNCTION f() RETURNS bigint RETURN (SELECT count(*) FROM pg_class)',
-  ])
-    assert.equal(await last(newest, text), 'error 0A000', text)
-  assert.equal(await last(newest, 'CREATE VIEW c AS SELECT relname FROM a, pg_namespace'), undefined)
-  assert.equal(await last(newest, 'SELECT max(relallfrozen) FROM pg_class JOIN c USING (relname)'), '0')
-})
-
 test('P30: routines keep the names that later versions have taken', async () => {
   const session = new LocalSession()
   for (const [name, parameters, args] of [
@@ -92,36 +76,17 @@ test('P30: routines keep the names that later versions have taken', async () => 
   assert.equal(await last(session, "SELECT JSON_VALUE('1', '$' RETURNING int)"), '1')
 })
 
-test('P30: the newer SQL is refused until the cluster is upgraded', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: NEWER_SQL_LEVEL - 1 }))
-  assert.ok('rows' in (await session.query('CREATE TABLE t (a int)')))
-  for (const text of [
-    "CREATE VIEW v AS SELECT '1' IS JSON",
-    "SELECT * FROM JSON_TABLE('1', '$' COLUMNS (a int))",
-    'SELECT json_agg_strict(1)',
-    'UPDATE t SET a = 1 RETURNING old.a',
-    'MERGE INTO t USING t s ON true WHEN NOT MATCHED BY SOURCE THEN DELETE',
-    'MERGE INTO t USING t s ON true WHEN NOT MATCHED BY TARGET THEN DO NOTHING',
-    'WITH m AS (MERGE INTO t USING t s ON true WHEN MATCHED THEN DELETE) SELECT 1',
-    "CREATE VIEW v AS SELECT * FROM txid_snapshot_xip('1:5:2')",
-    'ALTER TABLE t ADD b int GENERATED ALWAYS AS (a)',
-  ])
-    assert.equal(await last(session, text), 'error 0A000', text)
-})
-
 test('P30: a subquery of RETURNING keeps its own old and new where the versions are refused', async () => {
   const update = 'UPDATE t SET a = 1 RETURNING (SELECT old.new + new FROM audit old)'
-  for (const engineLevel of [NEWER_SQL_LEVEL - 1, NEWER_SQL_LEVEL]) {
-    const session = new LocalSession(new SqlNode({ engineLevel }))
-    await session.query('CREATE TABLE t AS SELECT 0 AS a; CREATE TABLE audit AS SELECT 2 AS new')
-    assert.equal(await last(session, update), '4')
-    await session.query(`CREATE FUNCTION f() RETURNS int BEGIN ATOMIC ${update}; END`)
-    assert.equal(await last(session, 'SELECT f()'), '4')
-    for (const item of ['old.a', 'old.*', 'old', 'old.xmin', '(SELECT new.a)'])
-      assert.equal(
-        await last(session, `CREATE PROCEDURE p() BEGIN ATOMIC UPDATE t SET a = 1 RETURNING ${item}; END`),
-        'error 0A000',
-        item,
-      )
-  }
+  const session = new LocalSession()
+  await session.query('CREATE TABLE t AS SELECT 0 AS a; CREATE TABLE audit AS SELECT 2 AS new')
+  assert.equal(await last(session, update), '4')
+  await session.query(`CREATE FUNCTION f() RETURNS int BEGIN ATOMIC ${update}; END`)
+  assert.equal(await last(session, 'SELECT f()'), '4')
+  for (const item of ['old.a', 'old.*', 'old', 'old.xmin', '(SELECT new.a)'])
+    assert.equal(
+      await last(session, `CREATE PROCEDURE p() BEGIN ATOMIC UPDATE t SET a = 1 RETURNING ${item}; END`),
+      'error 0A000',
+      item,
+    )
 })

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
@@ -66,23 +65,6 @@ test('P24: writes that arrive as a whole transaction take one command', async (t
   const commands = execute.mock.calls.map(({ arguments: [{ spec }] }) => spec.name)
   // Q21: the first execution of a plan begins with a trial.
   assert.deepEqual(commands.sort(), ['internal|changerows', 'internal|localread'])
-})
-
-test('P24: before the upgrade, only a transaction that arrives whole can write', async () => {
-  const [a] = await open(new SqlNode({ engineLevel: POSTGRES_LEVEL }))
-  assert.equal(await run(a, 'SELECT 1; SET a.b = 1; DELETE FROM t WHERE id = 2; SELECT id FROM t'), '1')
-  assert.equal(
-    await run(a, 'BEGIN; DELETE FROM t; ROLLBACK; BEGIN; CREATE TABLE u (id int); COMMIT'),
-    'COMMIT',
-  )
-  assert.equal(await run(a, 'BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE u; TABLE t; COMMIT; TABLE t'), '1,0')
-  for (const text of ['DELETE FROM t', LOCK.replace('$', '1'), 'NOTIFY a; COMMIT']) {
-    assert.equal(await run(a, 'BEGIN; TABLE t'), '1,0')
-    assert.equal(await run(a, text), '57P03')
-    assert.equal(await run(a, 'COMMIT'), 'ROLLBACK')
-  }
-  await run(a, 'BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE t')
-  assert.equal(await run(a, 'TABLE t'), '57P03')
 })
 
 test('a transaction cannot commit once its account has changed, and cannot change accounts', async () => {

@@ -144,15 +144,6 @@ export function deferralOf(statement: DeferrableStatement, isAfterDeferred: bool
   return (isAfterDeferred ? endsTransaction(statement) : statement.isChange) ? 'last' : 'run'
 }
 
-export function deferralBeforeUpgrade(
-  statement: DeferrableStatement,
-  isAfterDeferred: boolean,
-  needsOneSnapshot: boolean,
-): ExecuteDeferral {
-  const joinsCommand = statement.kind === 'select' && (isAfterDeferred || needsOneSnapshot)
-  return statement.isChange || joinsCommand ? 'collect' : deferralOf(statement, isAfterDeferred)
-}
-
 /** Whether the syntax alone shows that a step cannot be a write plan. */
 export function needsWriteSet({ group }: QueryHost, step: readonly ParsedStatement[]): boolean {
   if (group.state.engineLevel < TRANSACTIONS_LEVEL) return false

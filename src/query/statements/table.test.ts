@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SqlRunResult } from '../../api/sql.ts'
 import { recallCommand } from '../../engine/kv/once-command.ts'
-import { OBJECT_KEYS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -37,8 +36,8 @@ test('concurrent changes of sequences, types and extensions all succeed', async 
   await all('DROP TYPE e#')
 })
 
-test('R13: their answers are stored where older nodes look for them, until there are no such nodes', async () => {
-  const node = new SqlNode({ engineLevel: OBJECT_KEYS_LEVEL - 1 })
+test('R13: their schema commands store their answers, so they need no marks', async () => {
+  const node = new SqlNode()
   const isStored = (key: string): Promise<boolean> =>
     new Promise((resolve) =>
       node.executor.execute(
@@ -47,18 +46,13 @@ test('R13: their answers are stored where older nodes look for them, until there
         ({ reply }) => resolve(decodeOnceReply(reply).isReplay),
       ),
     )
-  const sent = new Map<string, SqlRunResult>()
-  const sendAndRepeat = async (texts: readonly string[], hasMarks: boolean): Promise<void> => {
-    for (const text of texts) {
-      sent.set(text, await ask(node, text, text))
-      assert.deepEqual([await isStored(`${text}#d0`), await isStored(text)], [hasMarks, !hasMarks], text)
-    }
-    for (const [text, first] of sent) {
-      const { error, results, isReplay } = await ask(node, text, text)
-      assert.deepEqual([error, results, isReplay], [null, first.results, true], text)
-    }
+  for (const text of [
+    ...['CREATE SEQUENCE s', "CREATE TYPE e AS ENUM ('a')", 'CREATE EXTENSION vector'],
+    ...['DROP SEQUENCE s', "ALTER TYPE e ADD VALUE 'b'", 'DROP EXTENSION vector'],
+  ]) {
+    const first = await ask(node, text, text)
+    assert.deepEqual([await isStored(`${text}#d0`), await isStored(text)], [false, true], text)
+    const { error, results, isReplay } = await ask(node, text, text)
+    assert.deepEqual([error, results, isReplay], [null, first.results, true], text)
   }
-  await sendAndRepeat(['CREATE SEQUENCE s', "CREATE TYPE e AS ENUM ('a')", 'CREATE EXTENSION vector'], true)
-  node.executor.engine.raiseLevel(OBJECT_KEYS_LEVEL)
-  await sendAndRepeat(['DROP SEQUENCE s', "ALTER TYPE e ADD VALUE 'b'", 'DROP EXTENSION vector'], false)
 })

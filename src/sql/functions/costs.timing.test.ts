@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { SeededRandom } from '../../lib/random.ts'
-import { UUID_FUNCTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { extendedTest as test } from '../../testing/extended.ts'
 import { boundExpression, fixedStatementContext } from '../../testing/sql/expressions.ts'
@@ -57,7 +56,6 @@ test('Q8: each value of a list is charged by what comparing it takes', () => {
 setFlagsFromString('--expose-gc')
 const collectGarbage: () => void = runInNewContext('gc')
 
-const WITH_ALL_TYPES = { ...POSTGRES, clusterVersion: UUID_FUNCTIONS_LEVEL }
 const LENGTH = 8_000
 /** Charges are 1 to 2 times the CPU time on the reference machine. A function that forgot one is far beyond this. */
 const TOLERANCE = 5
@@ -136,11 +134,11 @@ const callable = postgresFunctions.filter(
 
 test('Q8: nor does a function of the postgres dialect that replicas evaluate', () => {
   // All calls of a function take too long for each run. COST_CALLS says how many are measured.
-  assert.deepEqual(faultsOf(callable, WITH_ALL_TYPES, Number(process.env.COST_CALLS ?? 8)), [])
+  assert.deepEqual(faultsOf(callable, POSTGRES, Number(process.env.COST_CALLS ?? 8)), [])
 })
 
 test('Q8: nor does a call that takes or returns vectors', () => {
-  const worst = new WorstCalls(new SeededRandom(1), WITH_ALL_TYPES, VECTOR_TYPES)
+  const worst = new WorstCalls(new SeededRandom(1), POSTGRES, VECTOR_TYPES)
   const calls = callable
     .flatMap((callee) => [...worst.of(callee)])
     .filter(({ name }) => /VECTOR|HALFVEC/.test(name))
@@ -153,7 +151,7 @@ test('Q8: nor does a call that takes or returns vectors', () => {
 
 test('Q8: nor does a cast or comparison of tsvector, tsquery, bit strings or multiranges', () => {
   const calls = [SEARCH_TYPES, RANGE_TYPES].flatMap((types) => {
-    const worst = new WorstCalls(new SeededRandom(1), WITH_ALL_TYPES, types)
+    const worst = new WorstCalls(new SeededRandom(1), POSTGRES, types)
     return [FUNCTION.explicitCast, FUNCTION.less].flatMap((number) => [...worst.of(functionOf(number))])
   })
   assert.ok(calls.length > 30)

@@ -1,6 +1,7 @@
 /** DDL generation for routines and triggers (F25). The statements are valid under any search path. */
 
 import { must } from '../../lib/assert.ts'
+import { POSTGRES } from '../environment.ts'
 import { QueryMeter } from '../expression-binder/query-meter.ts'
 import { printName } from '../names/print-name.ts'
 import { builtInTriggerName } from '../schema/built-in-triggers.ts'
@@ -27,7 +28,7 @@ import { tableOfView } from '../schema/view-table.ts'
 import { roleText } from './access-ddl.ts'
 import { qualifyCalls, qualifyCallsInStatements } from './built-in-calls.ts'
 import { withCurrentNames } from './current-names.ts'
-import { EXPORT_ENVIRONMENT, exportStyle } from './deparse/exported-view.ts'
+import { exportStyle } from './deparse/exported-view.ts'
 import { printRoutineSource } from './deparse/routine-body.ts'
 import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
@@ -90,7 +91,7 @@ export function routineDdl(definitions: Definitions, routine: RoutineDefinition)
   const type = (oid: number): string => typeText(definitions, routine, oid)
   const target = routineTarget(definitions, routine)
   const source = (stored: RoutineSource): string => {
-    const reader = { definitions, environment: EXPORT_ENVIRONMENT }
+    const reader = { definitions, environment: POSTGRES }
     const text = printRoutineSource(
       routine,
       stored,

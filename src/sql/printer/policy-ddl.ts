@@ -1,5 +1,6 @@
 /** DDL generation for row-level security (F28). The statements are valid under any search path. */
 
+import { POSTGRES } from '../environment.ts'
 import { QueryMeter } from '../expression-binder/query-meter.ts'
 import { printName } from '../names/print-name.ts'
 import type { Definitions, TableDefinition } from '../schema/definition.ts'
@@ -16,7 +17,7 @@ import {
 import { roleText } from './access-ddl.ts'
 import { withMark } from './author-marks.ts'
 import { qualifyCalls } from './built-in-calls.ts'
-import { EXPORT_ENVIRONMENT, exportStyle } from './deparse/exported-view.ts'
+import { exportStyle } from './deparse/exported-view.ts'
 import { printPolicyCondition } from './deparse/policy-text.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { commentOn } from './table-ddl.ts'
@@ -48,7 +49,7 @@ export function rowSecurityDdl(definitions: Definitions, table: TableDefinition)
 function statementsOfTable(definitions: Definitions, table: TableDefinition): string[] {
   const policies = policiesOf(table)
   const target = new DdlPrinter(definitions, 'postgres').qualified(table)
-  const reader = { definitions, environment: EXPORT_ENVIRONMENT }
+  const reader = { definitions, environment: POSTGRES }
   const style = exportStyle(definitions, table.namespace)
   const clause = (words: string, condition: PolicyCondition | undefined): string => {
     if (condition === undefined) return ''

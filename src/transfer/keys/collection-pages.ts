@@ -35,7 +35,6 @@ export interface PagedSource {
   readonly nowMs: () => number
 }
 
-export const WITHOUT_GROUPS = 'Consumer groups are not copied until every node of the cluster is upgraded'
 export const WITHOUT_PRODUCERS = 'The idempotency state of streams (XADD IDMP) is not copied'
 export const WITHOUT_BLESSING = 'The protection of keys from eviction (BLESS) is not copied'
 export const MEMBER_TTLS = 'TTLs of set members are not supported'

@@ -39,10 +39,6 @@ return {done, taken, ''}`
 const EXISTING = `local found = {}
 for at, key in ipairs(KEYS) do found[at] = redis.call('EXISTS', key) end
 return found`
-/** A script does not know the commands of a later cluster version, whereas a client would be told to retry. */
-export const KNOWS_GROUPS =
-  "return string.find(redis.pcall('XRESTOREGROUPS').err, 'number of arg') and 1 or 0"
-export const KNOWS_POLICIES = KNOWS_GROUPS.replace('XRESTOREGROUPS', 'XDELEX')
 
 /** Bytes in JSON: a string if they are text, otherwise base64. */
 export type JsonWord = string | { readonly base64: string }
@@ -63,7 +59,6 @@ export function jsonMember(name: string, word: TextOrBytes): Record<string, stri
 
 export class KeyCommands {
   readonly #link: KeyspaceLink
-  #hasGroups: boolean | null = null
 
   constructor(link: KeyspaceLink) {
     this.#link = link
@@ -99,17 +94,6 @@ export class KeyCommands {
       if (size > 0) sizes.set(database, size)
     }
     return sizes
-  }
-
-  /** Whether the cluster has reached the version that adds consumer groups and functions. */
-  async hasGroupsAndFunctions(): Promise<boolean> {
-    this.#hasGroups ??= (await this.read<number>(0, ['EVAL_RO', KNOWS_GROUPS, '0'])) === 1
-    return this.#hasGroups
-  }
-
-  /** Whether the cluster has reached the version that adds XDELEX, XACKDEL and their options. */
-  async hasReferencePolicies(): Promise<boolean> {
-    return (await this.read<number>(0, ['EVAL_RO', KNOWS_POLICIES, '0'])) === 1
   }
 
   async existing(database: number, keys: CommandArgs): Promise<boolean[]> {

@@ -9,7 +9,6 @@ import type { ImportSink, SendResult } from '../loader.ts'
 import type { ConflictRule } from '../options.ts'
 import { UnknownOutcome } from '../retry-policy.ts'
 import type { KeyspaceTask } from '../task.ts'
-import { WITHOUT_GROUPS } from './collection-pages.ts'
 import { dumpCollectionOf, dumpOfGroups } from './dump-values.ts'
 import {
   type CommandArgs,
@@ -83,7 +82,7 @@ export class KeySink implements ImportSink<TransferKey> {
     if (!isDryRun && first.type !== 'string' && first.part > 1 && this.#staged?.expects(first) !== true) {
       return { done: 1, refusal: null }
     }
-    const sent = await this.#write(await this.#supported(records))
+    const sent = await this.#write(records)
     tally.skipped += sent.taken
     tally.written += records.slice(0, sent.done).filter(isLast).length - sent.taken
     if (sent.refusal === null) return sent
@@ -99,15 +98,6 @@ export class KeySink implements ImportSink<TransferKey> {
   async close(): Promise<void> {
     await this.#staged?.discard()
     this.#staged = null
-  }
-
-  /** Drops consumer groups if the cluster's upgrade has not finished. */
-  async #supported(records: readonly TransferKey[]): Promise<readonly TransferKey[]> {
-    if (!records.some(hasGroups) || (await this.#commands.hasGroupsAndFunctions())) return records
-    for (const { key } of records.filter(hasGroups).filter(isLast)) {
-      this.#task.tally.warn(WITHOUT_GROUPS, `key ${quoteValue(key)}`)
-    }
-    return records.map((record) => (hasGroups(record) ? { ...record, groups: [] } : record))
   }
 
   async #write(records: readonly TransferKey[]): Promise<KeySendResult> {
@@ -202,10 +192,6 @@ function isOneCommand(record: TransferKey): boolean {
 
 function isTyped(record: TransferKey): boolean {
   return record.type === 'string' && record.mediaType !== null
-}
-
-function hasGroups(record: TransferKey): boolean {
-  return record.type === 'stream' && record.groups.length > 0
 }
 
 function keysOf(records: readonly TransferKey[]): CommandArgs {

@@ -3,7 +3,7 @@ import { CliError, exitCodes } from '../../remote/cli-error.ts'
 import { quoteValue } from '../bad-input.ts'
 import type { ExportOptions } from '../options.ts'
 import { keyspaceTasksOf, type TransferTask } from '../task.ts'
-import { isError, type JsonWord, KeyCommands, KNOWS_GROUPS } from './key-commands.ts'
+import { isError, type JsonWord, KeyCommands } from './key-commands.ts'
 import { bytesIn } from './key-listing.ts'
 
 interface ListedLibrary {
@@ -45,8 +45,5 @@ export async function exportedLibraries(
 async function listLibraries(
   commands: KeyCommands,
 ): Promise<readonly ListedLibrary[] | { readonly error: string }> {
-  // An older cluster has no libraries, and would tell the client to retry.
-  const isKnown = await commands.tryRead(0, ['EVAL_RO', KNOWS_GROUPS, '0'])
-  if (isKnown === 0) return []
   return (await commands.tryRead(0, ['FUNCTION', 'LIST', 'WITHCODE'])) as readonly ListedLibrary[]
 }

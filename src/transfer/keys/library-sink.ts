@@ -57,7 +57,6 @@ export class LibrarySink {
   }
 
   async #refusalOf(commands: KeyCommands, words: CommandArgs): Promise<string | null> {
-    if (!(await commands.hasGroupsAndFunctions())) return 'not every node of the cluster is upgraded'
     if (!REMOVALS.has(subcommandOf(words)))
       return (await commands.write(0, words, 1)).refusal?.message ?? null
     const result = await commands.tryRead(0, words)

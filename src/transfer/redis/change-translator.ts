@@ -5,8 +5,7 @@
  */
 import { optionWord } from '../../protocol/arguments.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
-import { WITHOUT_BLESSING, WITHOUT_GROUPS, WITHOUT_PRODUCERS } from '../keys/collection-pages.ts'
-import { dumpOfGroups } from '../keys/dump-values.ts'
+import { WITHOUT_BLESSING, WITHOUT_PRODUCERS } from '../keys/collection-pages.ts'
 import type { CommandArgs } from '../keys/key-commands.ts'
 import type { TextOrBytes } from '../keys/key-record.ts'
 import type { TransferStats } from '../task.ts'
@@ -16,7 +15,6 @@ import type { SuspendedTtls } from './suspended-ttls.ts'
 export const SKIP_REMEDY = 'use --max-errors N to skip it, which leaves the copy different from the source'
 /** Commands that change no data. */
 const IGNORED = new Set(['PING', 'REPLCONF', 'SELECT', 'MULTI', 'EXEC', 'PUBLISH', 'SPUBLISH'])
-const GROUP_COMMANDS = new Set(['XGROUP', 'XREADGROUP', 'XCLAIM', 'XAUTOCLAIM', 'XACK', 'XNACK'])
 /** For each command or option that takes a time: its unit in ms, and whether it is relative. */
 const TIMES = new Map<string, readonly [number, boolean]>([
   ...['EX', 'SETEX', 'EXPIRE', 'HEXPIRE'].map((word) => [word, [1000, true]] as const),
@@ -29,34 +27,18 @@ const CONDITIONS = new Set(['NX', 'XX', 'FNX', 'FXX', 'GET'])
 /** The same, but followed by a value. */
 const COMPARISONS = new Set(['IFEQ', 'IFNE', 'IFDEQ', 'IFDNE'])
 const BIT_OPERATORS = new Set(['AND', 'OR', 'XOR', 'NOT'])
-const NEEDS_GROUPS = 'the source does not replicate which entries it has deleted'
-const REFERENCES_STAY =
-  'Entries that were deleted with DELREF stay pending in the copy until they are claimed'
 const DELIVERIES_DIFFER = 'XNACK SILENT did not lower the delivery counts in the copy'
 const DISTANCES_DIFFER = 'The distances of STOREDIST were computed again, so their last digits may differ'
 const TRIM_DIFFERS =
   'Redis replicates MINID ~ with DELREF with too low a threshold, so the copy may keep entries that were trimmed'
-const MAKE_STREAM =
-  "if redis.call('EXISTS', KEYS[1]) == 0 then redis.call('RESTORE', KEYS[1], 0, ARGV[1]) end"
 const NOTHING = Buffer.alloc(0)
-
-/** What the cluster's version offers for streams. */
-interface StreamFeatures {
-  readonly hasGroups: boolean
-  /** XDELEX, XACKDEL and the options KEEPREF, DELREF and ACKED. */
-  readonly hasPolicies: boolean
-}
 
 export class ChangeTranslator {
   readonly #ttls: SuspendedTtls
   readonly #tally: TransferStats
   readonly #nowMs: () => number
-  readonly #hasGroups: boolean
-  readonly #hasPolicies: boolean
 
-  constructor(ttls: SuspendedTtls, tally: TransferStats, nowMs: () => number, features: StreamFeatures) {
-    this.#hasGroups = features.hasGroups
-    this.#hasPolicies = features.hasPolicies
+  constructor(ttls: SuspendedTtls, tally: TransferStats, nowMs: () => number) {
     this.#ttls = ttls
     this.#tally = tally
     this.#nowMs = nowMs
@@ -66,7 +48,6 @@ export class ChangeTranslator {
   translate({ name, args }: ReplicatedCommand): CommandArgs[] {
     const [key = NOTHING, second = NOTHING, third = NOTHING] = args
     if (IGNORED.has(name)) return []
-    if (!this.#hasGroups && GROUP_COMMANDS.has(name)) return this.#withoutGroups(name, args)
     switch (name) {
       case 'SET':
         return [[name, key, second, ...this.#setOptions(name, key, args.slice(2))]]
@@ -107,8 +88,6 @@ export class ChangeTranslator {
       case 'XADD':
       case 'XTRIM':
         return this.#streamWrite(name, args)
-      case 'XDELEX':
-        return this.#hasPolicies ? [[name, ...args]] : this.#xdelex(args)
       case 'XNACK':
         return this.#xnack(args)
       case 'BLESS':
@@ -128,9 +107,6 @@ export class ChangeTranslator {
   #checkUnchanged(name: string, args: readonly Buffer[]): void {
     const [key = NOTHING, second = NOTHING] = args
     switch (name) {
-      case 'XACKDEL':
-        if (this.#hasPolicies) break
-        throw notReproducible(name, key, NEEDS_GROUPS)
       case 'BITOP':
         if (BIT_OPERATORS.has(optionWord(key))) break
         throw notReproducible(name, second, `the operator ${quoteValue(key)} is not supported`)
@@ -167,13 +143,6 @@ export class ChangeTranslator {
     return Array.from({ length }, (_, at) => ['SET', ...words.slice(2 * at, 2 * at + 2), ...options])
   }
 
-  /** The group is not copied, but a stream that it creates is. */
-  #withoutGroups(name: string, args: readonly Buffer[]): CommandArgs[] {
-    this.#tally.warn(WITHOUT_GROUPS)
-    const isCreating = name === 'XGROUP' && args.slice(4).some((word) => optionWord(word) === 'MKSTREAM')
-    return isCreating ? [['EVAL', MAKE_STREAM, '1', args[1] as Buffer, dumpOfGroups([])]] : []
-  }
-
   /**
    * XNACK key group SILENT | FAIL | FATAL IDS numids id... [RETRYCOUNT count] [FORCE], with the options at either end.
    * As in a dump, the released entries go to the unnamed consumer, and have been idle for longer than any other.
@@ -184,14 +153,6 @@ export class ChangeTranslator {
     const count = optionWord(mode) === 'FATAL' ? ['RETRYCOUNT', `${Number.MAX_SAFE_INTEGER}`] : []
     if (optionWord(mode) === 'SILENT') this.#tally.warn(DELIVERIES_DIFFER, `key ${quoteValue(key)}`)
     return [['XCLAIM', key, group, '', '0', ...ids, 'TIME', '0', 'JUSTID', ...count, ...options]]
-  }
-
-  /** XDELEX key [KEEPREF | DELREF | ACKED] IDS numids id..., with the option at either end. */
-  #xdelex([key = NOTHING, ...words]: readonly Buffer[]): CommandArgs[] {
-    const names = words.map(optionWord)
-    if (names.includes('ACKED')) throw notReproducible('XDELEX', key, `with ACKED, ${NEEDS_GROUPS}`)
-    if (names.includes('DELREF')) this.#tally.warn(REFERENCES_STAY, `key ${quoteValue(key)}`)
-    return [['XDEL', key, ...splitIds(words).ids]]
   }
 
   /** XADD or XTRIM. The source has replaced an approximate threshold by the exact one, so LIMIT no longer applies. */
@@ -215,13 +176,15 @@ export class ChangeTranslator {
     // Redis also replicates an idempotent XADD that was a duplicate and added nothing. Its ID is still unassigned.
     if (optionWord(words[at] ?? NOTHING) === '*') return []
     if (references === 'ACKED' && trim.length > 0)
-      throw notReproducible(name, key, `with ACKED, ${NEEDS_GROUPS}`)
-    if (references === 'DELREF' && trim.length > 0 && !this.#hasPolicies)
-      this.#tally.warn(REFERENCES_STAY, `key ${quoteValue(key)}`)
+      throw notReproducible(
+        name,
+        key,
+        'with ACKED, the source does not replicate which entries it has deleted',
+      )
     // The source writes "=" in place of "~", so only a threshold without either is known to have been exact.
     if (references === 'DELREF' && trim.length === 3 && optionWord(trim[0] as Buffer) === 'MINID')
       this.#tally.warn(TRIM_DIFFERS, `key ${quoteValue(key)}`)
-    const policy = references === 'DELREF' && this.#hasPolicies ? [references] : []
+    const policy = references === 'DELREF' ? [references] : []
     return [[name, key, ...trim, ...policy, ...words.slice(at)]]
   }
 

@@ -49,10 +49,7 @@ export class AppendOnlyImport {
       if (!mayBeTruncated) throw new BadInput('the file ends within a command', REPAIR, position)
       task.tally.warn(`${input.name} ends within a command, which was left out`)
     }
-    const translator = new ChangeTranslator(this.#ttls, task.tally, nowMs, {
-      hasGroups: true,
-      hasPolicies: true,
-    })
+    const translator = new ChangeTranslator(this.#ttls, task.tally, nowMs)
     const changes = translatedChanges(commandsInAof(source, onTruncated), translator)
     await this.#loader.load(changes, new ChangeSink(task, null, libraries), task.stop)
   }

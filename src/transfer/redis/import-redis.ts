@@ -229,15 +229,7 @@ async function follow(
   if (stop.aborted) void finish()
   else stop.addEventListener('abort', finish)
   try {
-    const target = new KeyCommands(task.link)
-    const features = {
-      hasGroups: await target.hasGroupsAndFunctions(),
-      hasPolicies: await target.hasReferencePolicies(),
-    }
-    const changes = translatedChanges(
-      replica.changes(),
-      new ChangeTranslator(ttls, tally, keyOptions.nowMs, features),
-    )
+    const changes = translatedChanges(replica.changes(), new ChangeTranslator(ttls, tally, keyOptions.nowMs))
     await loader.load(changes, new ChangeSink(task, replica, libraries), abort)
   } finally {
     clearInterval(timer)

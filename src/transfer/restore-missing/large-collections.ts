@@ -90,7 +90,6 @@ export class LargeCollections {
     const info = await ask(['XINFO', 'STREAM', key])
     if (info.kind === 'error') return hasEntries ? { reason: info.text } : 'expired'
     let hasBegun = hasEntries
-    // A backup of an earlier cluster version has no commands for groups.
     const count = fieldsIn(info).get('groups')
     const hasGroups = count?.kind === 'integer' && count.value > 0
     for await (const part of hasGroups ? groupParts(ask, key, () => Date.now() + aheadMs) : []) {

@@ -18,7 +18,7 @@ const GRANTEES = `SELECT DISTINCT defaclobjtype::text,
   FROM pg_default_acl LEFT JOIN LATERAL aclexplode(defaclacl) ON true
   WHERE pg_get_userbyid(defaclrole) = current_user`
 
-/** Those of the current user in the backup's databases. A dropped database has none, and neither has an old cluster. */
+/** Those of the current user in the backup's databases. A dropped database has none. */
 export async function runningDefaults(sql: SqlLink, { objects }: Definitions): Promise<DefaultGrantee[]> {
   const found: DefaultGrantee[] = []
   for (const database of [

@@ -45,8 +45,8 @@ export async function createTable(
   // In most namespaces, only `postgres` allows a shared table without a key.
   if (isClassic && refusal?.message.startsWith('Shared tables require a PRIMARY KEY'))
     return createTable(task, table, false)
-  // An older cluster cannot create a table in a transaction, and a dry run does not set up the alias `public`.
-  const isUntried = isDryRun && (isNewSchema || /^(?:0A|25)/.test(refusal?.state ?? ''))
+  // A dry run does not set up the alias `public`.
+  const isUntried = isDryRun && isNewSchema
   if (refusal !== null && !isUntried) {
     const remedy = refusal.cause?.name === 'NO_PRIMARY_KEY' ? 'use --primary-key COLUMN' : refusal.hint
     throw new CliError(exitCodes.failed, `Cannot create the table: ${refusal.message}`, remedy)
@@ -58,7 +58,7 @@ export async function createTable(
 
 /**
  * P3: a table of `public` belongs in `default`, with the others that PostgreSQL clients find under that name. Returns
- * false if the alias is turned off, or the node is too old to know it.
+ * false if the alias is turned off.
  */
 async function ensureAlias(link: TransferTask['link']): Promise<boolean> {
   const exists = async (): Promise<boolean> =>
@@ -69,7 +69,5 @@ async function ensureAlias(link: TransferTask['link']): Promise<boolean> {
   // Only administrators may read the options. Others create the table in whatever `public` stands for.
   if (refusal !== null || PUBLIC_ALIAS in options) return exists()
   await resultOf(link, { sql: aliasStatement('postgresql') })
-  if (await exists()) return true
-  await resultOf(link, { sql: aliasStatement('') })
-  return false
+  return true
 }

@@ -3,7 +3,7 @@
 import { CliError, exitCodes } from '../../remote/cli-error.ts'
 import type { ObjectDdl } from '../../sql/printer/ddl-objects.ts'
 import type { ClusterLink } from '../cluster-link.ts'
-import { runSql, SqlState } from './sql-requests.ts'
+import { runSql } from './sql-requests.ts'
 
 export interface DumpedObject extends ObjectDdl {
   /** The statement that restores the counter of a sequence, or null. */
@@ -27,14 +27,12 @@ type Row = readonly [
   string | null,
 ]
 
-/** A node from before cluster version 12 has no such table, and no objects that need it. */
 export async function readDefinitions(link: ClusterLink): Promise<readonly DumpedObject[]> {
   const { results, refusal } = await runSql(
     link,
     { sql: `SELECT ${COLUMNS} FROM system.definitions ORDER BY ordinal` },
     'read',
   )
-  if (refusal?.state === SqlState.undefinedTable) return []
   if (refusal !== null) throw new CliError(exitCodes.failed, refusal.message, refusal.hint)
   return ((results[0]?.rows ?? []) as readonly Row[]).map(objectOf)
 }

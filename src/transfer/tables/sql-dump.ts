@@ -1,6 +1,6 @@
 /**
- * The SQL dump: namespaces, table definitions, indexes, and INSERTs that each fit in one request. Objects that need
- * cluster version 12 are written as `system.definitions` has them. Older versions can import a dump without them.
+ * The SQL dump: namespaces, table definitions, indexes, and INSERTs that each fit in one request. Other objects
+ * are written as `system.definitions` has them.
  */
 
 import { usageError } from '../../remote/cli-error.ts'

@@ -131,7 +131,7 @@ function DatabaseChoice({ chosen }: { chosen: KeyDatabase }) {
   const { keyspace = [], shardKeys = [] } = bestMetrics(cluster) ?? {}
   // A member reports 0 for a shard that it lacks.
   const keysIn = (at: number): number =>
-    Math.max(...cluster.members.map(({ figures }) => figures?.shardKeys?.[at] ?? 0))
+    Math.max(...cluster.members.map(({ figures }) => figures?.shardKeys[at] ?? 0))
   const option = (value: KeyDatabase, title: string, keys = 0) => (
     <option key={value} value={value}>
       {`${title}${keys ? ` · ${compact(keys)} ${keys === 1 ? 'key' : 'keys'}` : ''}`}

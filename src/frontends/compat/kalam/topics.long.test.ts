@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { Socket } from 'node:net'
 import { after, before, beforeEach, describe, test } from 'node:test'
-import { TOPICS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { askSql, rowsOf } from '../../../testing/clients/sql-request.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
@@ -188,26 +187,6 @@ test('on the PostgreSQL port, describing CONSUME claims nothing, and each Execut
     await exchange(client, query("BEGIN; ACK x GROUP 'g' UPTO OFFSET 1")),
     'C(BEGIN) E(0A000) Z(E)',
   )
-})
-
-test('below their cluster version, consumers find no topic', async (t) => {
-  const old = await postgresFixtureFor(
-    t,
-    {},
-    new FakeExecutor({ clock: realClock, engineLevel: TOPICS_LEVEL - 1 }),
-  )
-  const client = await old.root()
-  for (const sql of [
-    "CONSUME FROM x GROUP 'g'",
-    "ACK x GROUP 'g' UPTO OFFSET 0",
-    "RESET CONSUMER GROUP 'g' ON x TO 0",
-  ])
-    assert.equal(await exchange(client, query(sql)), 'E(42704) Z', sql)
-  assert.equal(
-    await exchange(client, query('SELECT group_id FROM system.topic_offsets')),
-    'T(group_id:25) C(SELECT 0) Z',
-  )
-  assert.equal((await old.http('/v1/api/topics/consume', { method: 'POST', body: GROUP })).status, 404)
 })
 
 test('a regular user reaches neither messages nor groups, and only an admin moves a group', async () => {

@@ -3,7 +3,6 @@ import type { Consistency, ExecuteOptions, Principal, Session } from '../../../a
 import { exactNumber, type Json, JsonNumber } from '../../../lib/exact-json.ts'
 import { atOnce, type LongWork } from '../../../lib/long-work.ts'
 import { checkCommand } from '../../../protocol/check-command.ts'
-import { RESULTS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -134,17 +133,16 @@ async function execute(call: ApiCall, command: Command): Promise<Outcome> {
   const given = isForWrites(call) && command.spec.kind === 'read' ? null : idempotencyOf(call)
   // R16: a script's writes before an error persist, and `once` reports whether there were any.
   const isScript = SCRIPT.test(command.spec.name)
-  const reportsEffect = isScript && call.frontend.executor.position().engineLevel >= RESULTS_LEVEL
-  const idempotency = given ?? (reportsEffect ? NO_KEY : null)
+  const idempotency = given ?? (isScript ? NO_KEY : null)
   const reading = readConsistencyOf(call)
   if (idempotency === null) {
     const values = command.spec.kind === 'read' ? command.args.length : 0
-    const { reply, error } = await call.execute(command, reading, values)
-    return isScript && error === null ? { reply, effect: 'unknown' } : { reply }
+    const { reply } = await call.execute(command, reading, values)
+    return { reply }
   }
   const { reply, isWrapped } = await executeOnce(call, idempotency, command, reading)
   if (!isWrapped) return { reply }
-  return { reply, effect: reportsEffect ? 'partial' : 'unknown' }
+  return { reply, effect: isScript ? 'partial' : 'unknown' }
 }
 
 /** ?once */

@@ -1,11 +1,8 @@
 /** Wire-level tests of pub/sub on one node: what is sent, and when. */
 import assert from 'node:assert/strict'
 import { after, beforeEach, describe, test } from 'node:test'
-import { levelOf } from '../../../engine/commands/command-level.ts'
 import { sha1Hex } from '../../../lib/digests.ts'
-import { REDIS_7_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { errorCodeReply } from '../../../protocol/reply.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import {
   eventually,
@@ -116,22 +113,6 @@ describe('scripts that publish', () => {
     client.command('EVAL', "return redis.call('publish', math.random(), '')", '0')
     await client.expect(':0\r\n')
     assert.equal(executor.seen.length, 4)
-  })
-
-  test('are told 0 while a node of the cluster is older', async (t) => {
-    const executor = new FakeExecutor()
-    const execute = executor.execute.bind(executor)
-    executor.execute = (command, options, done) => {
-      if (levelOf(command) < REDIS_7_LEVEL) execute(command, options, done)
-      else done({ reply: errorCodeReply('UPGRADING'), error: 'UPGRADING' })
-    }
-    const own = await fixtureFor(t, {}, executor)
-    const [listener, client] = [await own.client(), await own.client()]
-    listener.command('SUBSCRIBE', 'news')
-    await listener.expect(frame('*', 'subscribe', 'news', 1))
-    client.command('EVAL', publish('publish'), '0', 'news')
-    await client.expect(':0\r\n')
-    await listener.expect(frame('*', 'message', 'news', 'm'))
   })
 })
 

@@ -1,6 +1,5 @@
 /** The query of a view in the statements that `kvorum export` and `restore --missing` create it with. */
 
-import { NEWER_SQL_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { isUnchanged, viewText } from '../../binder/view-inputs.ts'
 import { viewEnvironment } from '../../binder/views.ts'
@@ -45,12 +44,9 @@ function needsPrinting(definitions: Definitions, view: ViewDefinition): boolean 
 }
 
 function printedQuery(definitions: Definitions, view: ViewDefinition): string {
-  const reader = { definitions, environment: EXPORT_ENVIRONMENT }
+  const reader = { definitions, environment: POSTGRES }
   return printView(view, reader, new QueryMeter(), exportStyle(definitions, view.namespace))
 }
-
-/** It must accept whatever a stored definition can contain. */
-export const EXPORT_ENVIRONMENT = { ...POSTGRES, clusterVersion: NEWER_SQL_LEVEL }
 
 /** It qualifies every name. `namespace` is that of the printed object. */
 export function exportStyle(definitions: Definitions, namespace: string): ViewStyle {

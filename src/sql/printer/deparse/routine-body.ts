@@ -3,6 +3,7 @@
 import type { Meter } from '../../../protocol/cost-meter.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { parseStored } from '../../binder/stored-syntax.ts'
+import { POSTGRES } from '../../environment.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { type Pauses, withoutPauses } from '../../expression/pauses.ts'
 import { inputsOf } from '../../expression-binder/inputs.ts'
@@ -16,7 +17,7 @@ import { typeByOid } from '../../schema/user-types.ts'
 import { UNKNOWN } from '../../types/sql-type.ts'
 import { bodySource, defaultSource, type RoutineSource } from '../routine-text.ts'
 import { BoundText, outdatedCall } from './bound-text.ts'
-import { EXPORT_ENVIRONMENT, exportStyle } from './exported-view.ts'
+import { exportStyle } from './exported-view.ts'
 import { render, separated, type TextLayout } from './layout.ts'
 import { StatementPrinter, type ViewStyle } from './view-text.ts'
 
@@ -35,7 +36,7 @@ export function printRoutineSource(...args: Parameters<typeof currentText>): str
 
 /** Throws SqlFailure if a dump could not restore the defaults and the body of a new routine. */
 export function* checkPrintable(routine: RoutineDefinition, definitions: Definitions, meter: Meter): Pauses {
-  const reader = { definitions, environment: EXPORT_ENVIRONMENT }
+  const reader = { definitions, environment: POSTGRES }
   const style = exportStyle(definitions, routine.namespace)
   let length = 0
   for (const source of [...routine.parameters.map(defaultSource), bodySource(routine)])
