@@ -4,14 +4,14 @@
  * iproute2 (network namespaces), chromium (EventSource), prometheus, haproxy and systemd (to
  * test deploy/), and the tools that the docs use: curl, jq, nc, openssl. From conda-forge, into this checkout:
  * redis-server of the version that Kvorum reports, newer versions and Valkey as sources of imports, DuckDB, which reads
- * the files of FLUSH TABLE, an S3 server for backups, and PostgreSQL 17 and 18. From npm, into .tmp/: the packages listed in
- * src/testing/programs/, runners/ and runtimes/. If something cannot be installed, the script reports that, and the
- * affected tests are skipped with a reason.
+ * the files of FLUSH TABLE, an S3 server for backups, and PostgreSQL 17 and 18. From npm, into .tmp/: the packages
+ * listed in src/testing/programs/, runners/ and runtimes/. If something cannot be installed, the script reports that,
+ * and the affected tests are skipped with a reason.
  *
  * `install-test-packages.mjs gate` leaves out what only extended tests use.
- * `kubernetes` instead installs the Kubernetes servers (650 MB) for npm run test:deploy.
+ * `kubernetes` instead installs the Kubernetes servers (650 MB) for npm run tool -- deploy.
  * `programs` installs Celery, RQ, Sidekiq, Symfony Messenger, redis_exporter, psycopg, JDBC with Java, and the ORMs
- * (2 GB) for npm run test:programs, and `apps` the applications of src/testing/programs/apps/.
+ * (2 GB) for npm run tool -- programs, and `apps` the applications of src/testing/programs/apps/.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** `npm run lint` checks formatting and lint rules. `npm run format` (--write) applies the automatic fixes. */
+/** Checks formatting and lint rules, for `npm test`. `npm run format` (--write) applies the automatic fixes. */
 import { join } from 'node:path'
 import { ensureInstalled, ROOT, run } from './prepare.mjs'
 

@@ -1,5 +1,5 @@
 # Alerts for a Kvorum cluster that is scraped as the job 'kvorum'. Each alert links to its runbook in docs/runbooks/.
-# npm run test:deploy checks these rules with promtool and runs the unit tests in alerts.test.yml.
+# npm run tool -- deploy checks these rules with promtool and runs the unit tests in alerts.test.yml.
 groups:
   - name: kvorum
     rules:

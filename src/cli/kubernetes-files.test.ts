@@ -1,6 +1,6 @@
 /**
  * Static checks of deploy/kubernetes: its settings exist, and the manifests, docs/operations/kubernetes.md and the
- * binary agree. `npm run test:deploy` validates and runs the manifests on real servers.
+ * binary agree. `npm run tool -- deploy` validates and runs the manifests on real servers.
  */
 
 import assert from 'node:assert/strict'

@@ -1,8 +1,8 @@
 /**
- * Cost benchmark (npm run bench:cost -- [WORD...]): runs the most expensive permitted requests, each on a fresh node
- * with `--memory 512mb` that has just restarted. A request is made smaller until it is no longer refused. Prints the
- * CPU time of the node's event loop and the peak of its resident memory, refused attempts included, and fails beyond
- * the bounds. Linux only.
+ * Cost benchmark (npm run tool -- bench-cost [WORD...]): runs the most expensive permitted requests, each on a fresh
+ * node with `--memory 512mb` that has just restarted. A request is made smaller until it is no longer refused. Prints
+ * the CPU time of the node's event loop and the peak of its resident memory, refused attempts included, and fails
+ * beyond the bounds. Linux only.
  */
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'

@@ -1,6 +1,7 @@
 /**
- * Import benchmark (npm run bench:import -- [--lines N] [--table] [--kill]): imports CSV into three nodes with the real
- * command, as keys or as rows, then counts and samples the result. It prints the rate and the importer's peak memory.
+ * Import benchmark (npm run tool -- bench-import [--lines N] [--table] [--kill]): imports CSV into three nodes with the
+ * real command, as keys or as rows, then counts and samples the result. It prints the rate and the importer's peak
+ * memory.
  * --kill kills the leader halfway. With --psql [--rounds N], it instead compares the import of rows with psql's \copy
  * into the same nodes, for a CSV file and for a dump.
  */

@@ -1,5 +1,5 @@
 /**
- * Console audit (`npm run test:console [-- FOLDER]`): visits every page of the console on three nodes under load, in
+ * Console audit (`npm run tool -- console [FOLDER]`): visits every page of the console on three nodes under load, in
  * both widths and both themes. Each page is checked with axe-core and saved as a screenshot, in .tmp/console by
  * default. `overview.png` is the source of docs/console.png.
  */

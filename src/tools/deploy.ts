@@ -1,5 +1,5 @@
 /**
- * Deployment tests (`npm run test:deploy [-- --rounds N] [-- --clients N]`): runs the files in deploy/ with Debian's
+ * Deployment tests (`npm run tool -- deploy [--rounds N] [--clients N]`): runs the files in deploy/ with Debian's
  * Prometheus and HAProxy, and with the Kubernetes servers, which it installs. It runs their own validators, scrapes a
  * cluster, and measures failover through HAProxy. `-- kubernetes` runs only that part. If a program is missing, it
  * reports this and exits with status 2. The regular tests check what they can without these servers.

@@ -1,5 +1,5 @@
 /**
- * Container test runner (`npm run test:docker [-- scenario …]`): builds the image, starts the clusters of deploy/docker
+ * Container test runner (`npm run tool -- docker [scenario …]`): builds the image, starts the clusters of deploy/docker
  * and deploy/kalamdb, and runs every container scenario. Without a Docker engine it reports that and exits with status
  * 2.
  */

@@ -1,5 +1,5 @@
 /**
- * Fuzz runner (`npm run fuzz -- [--minutes N] [--seed N]`): fuzzes the RESP and inline parsers, and the Redis and
+ * Fuzz runner (`npm run tool -- fuzz [--minutes N] [--seed N]`): fuzzes the RESP and inline parsers, and the Redis and
  * PostgreSQL ports, for the given time. It prints its progress. On a failure it prints the input and exits with 1.
  */
 import { parseArgs } from 'node:util'

@@ -1,5 +1,5 @@
 /**
- * User isolation runner (`npm run isolation -- [--statements N] [--seed S]`): runs generated statements of several
+ * User isolation runner (`npm run tool -- isolation [--statements N] [--seed S]`): runs generated statements of several
  * users against one database and compares each result with what the user gets alone. It runs seeds from S until N
  * statements are done, and prints its progress. On a difference it prints both results and exits with status 1.
  */

@@ -1,4 +1,4 @@
-/** `npm run postgres:calls -- [count] [seed] [topic pattern]`: compares random expressions with PostgreSQL. */
+/** `npm run tool -- postgres-calls [count] [seed] [topic pattern]`: compares random expressions with PostgreSQL. */
 
 import { must } from '../lib/assert.ts'
 import { SeededRandom } from '../lib/random.ts'

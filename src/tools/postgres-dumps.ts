@@ -1,4 +1,4 @@
-/** `npm run postgres:dumps -- [schemas] [seed] [name pattern]`: restores the dumps of generated schemas. */
+/** `npm run tool -- postgres-dumps [schemas] [seed] [name pattern]`: restores the dumps of generated schemas. */
 
 import { SeededRandom } from '../lib/random.ts'
 import { callSchema, type DumpStep, generatedSchema, scriptSchema } from '../testing/postgres/dump-cases.ts'

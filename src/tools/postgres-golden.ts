@@ -1,5 +1,5 @@
 /**
- * `npm run postgres:golden -- [count]`: completes the golden calls of the `postgres` dialect (Q2), and adds random
+ * `npm run tool -- postgres-golden [count]`: completes the golden calls of the `postgres` dialect (Q2), and adds random
  * calls for the frozen functions that have too few. It lists those for which a line must be written by hand.
  */
 

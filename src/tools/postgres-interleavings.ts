@@ -1,4 +1,4 @@
-/** `npm run postgres:interleavings -- [count] [first seed] [level]`: compares transactions with PostgreSQL. */
+/** `npm run tool -- postgres-interleavings [count] [first seed] [level]`: compares transactions with PostgreSQL. */
 
 import { must } from '../lib/assert.ts'
 import { interleavingDifference } from '../testing/postgres/random-interleavings.ts'

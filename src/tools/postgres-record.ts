@@ -1,4 +1,4 @@
-/** `npm run postgres:record -- [word…]`: writes PostgreSQL's answers into the scripts and interleavings named. */
+/** `npm run tool -- postgres-record [word…]`: writes PostgreSQL's answers into the scripts and interleavings named. */
 
 import { writeFileSync } from 'node:fs'
 import { must } from '../lib/assert.ts'

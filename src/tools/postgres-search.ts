@@ -1,6 +1,6 @@
 /**
- * `npm run postgres:search -- [count] [seed]` (F22): compares text search and trigrams with PostgreSQL on that many
- * paragraphs of installed documentation, words of each language, and generated texts.
+ * `npm run tool -- postgres-search [count] [seed]` (F22): compares text search and trigrams with PostgreSQL on that
+ * many paragraphs of installed documentation, words of each language, and generated texts.
  */
 
 import { must } from '../lib/assert.ts'

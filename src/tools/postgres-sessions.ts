@@ -1,4 +1,4 @@
-/** `npm run postgres:transactions` and `postgres:privileges`, with `-- [count] [first seed]`. */
+/** `npm run tool -- postgres-sessions transactions|privileges [count] [first seed]`. */
 
 import { must } from '../lib/assert.ts'
 import { privilegeDifference } from '../testing/postgres/random-privileges.ts'

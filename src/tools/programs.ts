@@ -1,5 +1,5 @@
 /**
- * Application test runner (`npm run test:programs [-- NAME…] [-- --redis]`): runs popular Redis queue and lock
+ * Application test runner (`npm run tool -- programs [NAME…] [--redis]`): runs popular Redis queue and lock
  * libraries, each in its documented use cases, on a three-node cluster. With --redis it runs them on redis-server,
  * where they must also pass. It installs what is missing. `-- failover [--jobs N] [--kills N]` runs BullMQ while
  * leaders are killed, and `-- groups [--jobs N] [--kills N]` does the same with a consumer group of a stream.

@@ -1,5 +1,5 @@
 /**
- * Query comparison runner (`npm run test:queries -- [--queries N] [--seed S] [--variants V]`): compares generated
+ * Query comparison runner (`npm run tool -- queries [--queries N] [--seed S] [--variants V]`): compares generated
  * queries with PostgreSQL, for the seeds from S on, until N have been compared. It prints its progress, each difference
  * as a reduced script, and how often each rewrite applied. It exits with status 1 if there was a difference.
  */

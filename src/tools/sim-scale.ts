@@ -1,5 +1,5 @@
 /**
- * Scale simulation (`npm run sim:scale [-- --nodes N --shards N]`): bootstraps one large simulated cluster in four
+ * Scale simulation (`npm run tool -- sim-scale [--nodes N --shards N]`): bootstraps one large simulated cluster in four
  * failure domains, waits until it is balanced, and counts the frames that its nodes send, idle and under load.
  */
 import { parseArgs } from 'node:util'

@@ -1,6 +1,7 @@
 /**
- * `npm run sim:seeds [-- NAME... --seeds N]`: checks the stored seeds of the regression corpus and of injected bugs,
- * searches for a new one where a seed is stale, and rewrites their files. The name `corpus` selects the whole corpus.
+ * `npm run tool -- sim-seeds [NAME... --seeds N]`: checks the stored seeds of the regression corpus and of injected
+ * bugs, searches for a new one where a seed is stale, and rewrites their files. The name `corpus` selects the whole
+ * corpus.
  */
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'

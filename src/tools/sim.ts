@@ -1,5 +1,5 @@
 /**
- * Simulation runner (`npm run sim -- [--seeds N] [--seed S] [--core | --nodes | --transactions | --migrations |
+ * Simulation runner (`npm run tool -- sim [--seeds N] [--seed S] [--core | --nodes | --transactions | --migrations |
  * --shards | --placement | --triggers | --layers | --replication | --policies | --clocks] [--from S]`): deterministic
  * simulation of the Raft core, and of whole nodes with each workload or with wrong clocks. It prints progress, every
  * failing seed with its last events, and a summary, and exits with status 1 if a seed failed. `--seed S` replays one.

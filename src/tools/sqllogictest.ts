@@ -1,7 +1,7 @@
 /**
- * sqllogictest command (`npm run sqllogictest -- DIRECTORY [--only WORD] [--causes N] [--failures]`): runs the files in
- * a directory (.test or .slt, optionally gzipped) as 'postgresql' through the HTTP API of a fresh node. It prints how
- * many of the records passed and why the others failed, and exits with status 1 if too few passed.
+ * sqllogictest command (`npm run tool -- sqllogictest DIRECTORY [--only WORD] [--causes N] [--failures]`): runs the
+ * files in a directory (.test or .slt, optionally gzipped) as 'postgresql' through the HTTP API of a fresh node. It
+ * prints how many of the records passed and why the others failed, and exits with status 1 if too few passed.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -33,7 +33,7 @@ const { values, positionals } = parseArgs({
 })
 const [folder] = positionals
 if (folder === undefined) {
-  console.error('usage: npm run sqllogictest -- DIRECTORY [--only WORD] [--causes N] [--failures]')
+  console.error('usage: npm run tool -- sqllogictest DIRECTORY [--only WORD] [--causes N] [--failures]')
   process.exit(2)
 }
 

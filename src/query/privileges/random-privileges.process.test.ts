@@ -1,4 +1,7 @@
-/** Generated roles and grants against a real PostgreSQL. `npm run postgres:privileges` runs more of them. */
+/**
+ * Generated roles and grants against a real PostgreSQL. `npm run tool -- postgres-sessions privileges` runs more of
+ * them.
+ */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { privilegeDifference } from '../../testing/postgres/random-privileges.ts'

@@ -1,4 +1,4 @@
-/** Generated interleavings against a real PostgreSQL. `npm run postgres:interleavings` runs more of them. */
+/** Generated interleavings against a real PostgreSQL. `npm run tool -- postgres-interleavings` runs more of them. */
 import assert from 'node:assert/strict'
 import { after } from 'node:test'
 import { extendedTest as test } from '../../testing/extended.ts'

@@ -1,4 +1,6 @@
-/** Generated transactions against a real PostgreSQL. `npm run postgres:transactions` runs more of them. */
+/**
+ * Generated transactions against a real PostgreSQL. `npm run tool -- postgres-sessions transactions` runs more of them.
+ */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { extendedTest } from '../../testing/extended.ts'

@@ -1,4 +1,4 @@
-/** Tests of deploy/haproxy in front of a real cluster. npm run test:deploy runs the long version. */
+/** Tests of deploy/haproxy in front of a real cluster. npm run tool -- deploy runs the long version. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { connect } from '../../client/web.ts'

@@ -1,7 +1,7 @@
 /**
  * Tests of deploy/kubernetes: a real API server must accept it under the strictest pod security level, and it must run
  * as docs/operations/kubernetes.md describes, with real controllers and with nodes in containers that are created here.
- * Only npm run test:deploy runs them, because they need 650 MB of binaries, root, and several minutes.
+ * Only npm run tool -- deploy runs them, because they need 650 MB of binaries, root, and several minutes.
  */
 import assert from 'node:assert/strict'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'

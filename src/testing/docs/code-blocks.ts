@@ -27,16 +27,16 @@ export const MARKS: Readonly<Record<string, string>> = {
   excerpt: 'a part of a file in examples/: compared with it by src/testing/docs/excerpts.test.ts',
   terminal: 'goes on in a terminal of its own: one for the script, or one for each $',
   joining: 'with terminal: starts a node that becomes ready only when a later command adds it',
-  deploy: 'takes longer: run by npm run test:deploy',
+  deploy: 'takes longer: run by npm run tool -- deploy',
   checkout: 'installs things or takes minutes: that the npm scripts and their arguments exist is checked',
   install: 'installs the package from a checkout in the home folder: run by src/cli/install.process.test.ts',
   orm: 'part of an ORM quick start: run by src/testing/programs/postgres/orms.ts',
   docker:
-    'needs a Docker engine: run by npm run test:docker; that services, containers and files exist is checked',
+    'needs a Docker engine: run by npm run tool -- docker; that services, containers and files exist is checked',
   systemd:
     'changes users and services: run on a machine of its own by src/testing/deploy/systemd.process.test.ts',
   kubernetes:
-    'needs a Kubernetes cluster: run by npm run test:deploy; that objects and files exist is checked',
+    'needs a Kubernetes cluster: run by npm run tool -- deploy; that objects and files exist is checked',
 }
 
 export interface CodeBlock {

@@ -86,7 +86,7 @@ export async function testPages(root: string, part: DocsPart, test: DeclareTest)
     const declare = group.some((page) => SLOW_PAGES.includes(page)) ? extendedTest : test
     declare(`every command of ${group.join(', ')}`, { skip }, () => run(group))
   }
-  // For npm run test:deploy.
+  // For npm run tool -- deploy.
   if (part === 'disasters' && process.env.TEST_LONG_DOCUMENTS !== undefined)
     test(`every command of ${DISASTERS}, with a bucket`, { skip: skip || skipWithoutS3() }, () =>
       run([DISASTERS], { [DISASTERS]: disastersWithBucket() }),

@@ -30,7 +30,7 @@ const STEADY = 'export KVORUM_ELECTION_TIMEOUT_MS=1500'
 /** A command may fail if the page shows the error. */
 const SHOWN_ERROR = /^\(?error\b/im
 
-/** Whether the page runner executes this block. Long ones run only under npm run test:deploy. */
+/** Whether the page runner executes this block. Long ones run only under npm run tool -- deploy. */
 export function isRunnable({ language, marks }: CodeBlock): boolean {
   const isLeftOut = marks.some((mark) =>
     ['checkout', 'excerpt', 'install', 'orm', 'docker', 'kubernetes', 'systemd'].includes(mark),

@@ -1,4 +1,4 @@
-/** Short fuzz tests. `npm run fuzz` runs the long version. */
+/** Short fuzz tests. `npm run tool -- fuzz` runs the long version. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fixtureFor, openFixture } from '../frontends/frontend-fixture.ts'

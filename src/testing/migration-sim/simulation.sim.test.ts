@@ -1,4 +1,4 @@
-/** Tests of the migration simulation. Longer runs use `npm run sim -- --migrations`. */
+/** Tests of the migration simulation. Longer runs use `npm run tool -- sim --migrations`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runMigrationSeed } from './simulation.ts'

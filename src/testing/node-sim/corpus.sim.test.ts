@@ -11,7 +11,7 @@ for (const entry of CORPUS) {
     const seed = must(seeds[entry.name], `stored seed for ${entry.name}`)
     assert.ok(
       reachesSituation(entry, seed),
-      `Seed ${seed} no longer reaches this situation. To replace it, run npm run sim:seeds -- ${entry.name}`,
+      `Seed ${seed} no longer reaches this situation. To replace it, run npm run tool -- sim-seeds ${entry.name}`,
     )
   })
 }

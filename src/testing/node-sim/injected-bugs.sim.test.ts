@@ -15,6 +15,6 @@ for (const bugCase of INJECTED_BUG_CASES) {
       `None of ${SEARCHED_SEEDS} seeds finds this bug: direct its workload and faults at it`,
     )
     if (seed !== stored)
-      t.diagnostic(`The stored seed is stale. To store seed ${seed}, run npm run sim:seeds`)
+      t.diagnostic(`The stored seed is stale. To store seed ${seed}, run npm run tool -- sim-seeds`)
   })
 }

@@ -1,4 +1,4 @@
-/** Tests of the node simulation: the first seeds pass, and runs are deterministic. `npm run sim` runs more. */
+/** Tests of the node simulation: the first seeds pass, and runs are deterministic. `npm run tool -- sim` runs more. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { KvEngine } from '../../engine/engine.ts'

@@ -1,4 +1,4 @@
-/** A sample of the round trips of `npm run postgres:dumps`. */
+/** A sample of the round trips of `npm run tool -- postgres-dumps`. */
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
 import { extendedTest as test } from '../extended.ts'

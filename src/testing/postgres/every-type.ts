@@ -1,6 +1,6 @@
 /**
  * Generator of the statements that send a value of every type, and its NULL, through every operator and every way of
- * storing or passing a value (P1). `npm run postgres:record -- every-type` writes PostgreSQL's answers.
+ * storing or passing a value (P1). `npm run tool -- postgres-record every-type` writes PostgreSQL's answers.
  *
  * The recorded file has a line for each form that PostgreSQL accepts for some type. Tabs separate the form's name and
  * its answers, and each answer follows the types that give it. `*` stands for all other types, and `$` for the value.

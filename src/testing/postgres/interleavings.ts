@@ -2,8 +2,9 @@
  * Interleavings: statements of several sessions in a fixed order, and a transcript of their answers. After each
  * statement, the run waits until every session is either idle or waiting for a lock.
  *
- * The files in testing/postgres/interleavings/ are such transcripts, which `npm run postgres:record` has taken from
- * PostgreSQL. A case starts with `==` and its title. A step is the letter of a session, a colon and one line of SQL.
+ * The files in testing/postgres/interleavings/ are such transcripts, which `npm run tool -- postgres-record` has taken
+ * from PostgreSQL. A case starts with `==` and its title. A step is the letter of a session, a colon and one line of
+ * SQL.
  */
 
 import { readdirSync, readFileSync } from 'node:fs'

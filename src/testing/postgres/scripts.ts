@@ -1,6 +1,6 @@
 /**
  * Dialect scripts: SQL files in testing/postgres/scripts/ in which each statement is followed by PostgreSQL's answer.
- * `npm run postgres:record` writes the answers, from a real server.
+ * `npm run tool -- postgres-record` writes the answers, from a real server.
  *
  * A statement ends with a line that ends in a semicolon. The lines of its answer start with `-->`: the names and types
  * of the columns and then the rows, or the number of changed rows, or the SQLSTATE of the error. Rows are sorted unless

@@ -1,4 +1,4 @@
-/** Test of unmodified BullMQ on a three-node cluster. `npm run test:programs` also runs the other applications. */
+/** Test of unmodified BullMQ on a three-node cluster. `npm run tool -- programs` also runs the other applications. */
 import assert from 'node:assert/strict'
 import { extendedTest as test } from '../extended.ts'
 import { withSharedCluster } from '../processes/shared-cluster.ts'

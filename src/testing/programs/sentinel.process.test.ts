@@ -1,4 +1,4 @@
-/** Test of ioredis and node-redis in Sentinel mode. `npm run test:programs -- sentinel` runs more clients. */
+/** Test of ioredis and node-redis in Sentinel mode. `npm run tool -- programs sentinel` runs more clients. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { NO_REFUSALS } from '../processes/cluster.ts'

@@ -1,4 +1,4 @@
-/** Test of a consumer group whose leader is killed. `npm run test:programs -- groups` runs the long version. */
+/** Test of a consumer group whose leader is killed. `npm run tool -- programs groups` runs the long version. */
 import { extendedTest as test } from '../extended.ts'
 import { runGroupFailover } from './consumer-group.ts'
 

@@ -1,4 +1,7 @@
-/** One short cycle of the soak scenario, which checks only correctness. `npm run soak` runs the long version. */
+/**
+ * One short cycle of the soak scenario, which checks only correctness. `npm run faults -- soak --minutes 60` runs the
+ * long version.
+ */
 import { extendedTest as test } from '../extended.ts'
 import { soak } from './soak.ts'
 

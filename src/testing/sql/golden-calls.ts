@@ -23,7 +23,7 @@ import {
 
 /** Each line has the expression as SQL (for readers), its encoding, the encoding of its values, and its result. */
 export const GOLDEN_CALLS = 'src/testing/sql/golden-calls.txt'
-/** The same for the `postgres` dialect. `npm run postgres:golden` adds lines on which PostgreSQL agrees. */
+/** The same for the `postgres` dialect. `npm run tool -- postgres-golden` adds lines on which PostgreSQL agrees. */
 export const GOLDEN_POSTGRES_CALLS = 'src/testing/sql/golden-postgres-calls.txt'
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Benchmark of exact vector search (`npm run bench:vectors`): the ten nearest of 100,000 vectors with 384
+ * Benchmark of exact vector search (`npm run bench -- --vectors`): the ten nearest of 100,000 vectors with 384
  * dimensions, through the PostgreSQL port. One Kvorum node and pgvector without an index are interleaved, first with
  * default settings, and then with caches that hold the table and without PostgreSQL's parallel workers. Both must
  * return the same rows. POSTGRES_BIN names the programs of a PostgreSQL that has pgvector.

@@ -1,4 +1,4 @@
-/** The workloads of the node simulation with layers, under faults. Longer runs use `npm run sim -- --layers`. */
+/** The workloads of the node simulation with layers, under faults. Longer runs use `npm run tool -- sim --layers`. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

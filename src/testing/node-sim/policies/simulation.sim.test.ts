@@ -1,4 +1,4 @@
-/** Seeds of the policy simulation. `npm run sim -- --policies` runs more. */
+/** Seeds of the policy simulation. `npm run tool -- sim --policies` runs more. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sized } from '../../extended.ts'

@@ -1,4 +1,4 @@
-/** Tests of interactive transactions under faults. Longer runs use `npm run sim -- --transactions`. */
+/** Tests of interactive transactions under faults. Longer runs use `npm run tool -- sim --transactions`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LockEscalation } from '../../../query/locks/escalation.ts'

@@ -1,4 +1,4 @@
-/** Test of psql and the JavaScript drivers, unmodified. `npm run test:programs` also runs psycopg and JDBC. */
+/** Test of psql and the JavaScript drivers, unmodified. `npm run tool -- programs` also runs psycopg and JDBC. */
 import { extendedTest as test } from '../../extended.ts'
 import { skipWithoutApplication } from '../applications.ts'
 import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from './drivers.ts'

@@ -1,4 +1,4 @@
-/** Test of unmodified Drizzle and drizzle-kit. `npm run test:programs` also runs the other ORMs. */
+/** Test of unmodified Drizzle and drizzle-kit. `npm run tool -- programs` also runs the other ORMs. */
 import assert from 'node:assert/strict'
 import { extendedTest as test } from '../../extended.ts'
 import { withSharedCluster } from '../../processes/shared-cluster.ts'
