@@ -5,7 +5,6 @@ import { test } from 'node:test'
 import { ENGINE_LEVEL } from '../engine/level.ts'
 import { must } from '../lib/assert.ts'
 import { errorCode } from '../lib/coded-error.ts'
-import { FIRST_LEVEL } from '../protocol/cluster-versions.ts'
 import { type Entry, entryChecksum } from '../protocol/entry.ts'
 import { limits } from '../protocol/limits.ts'
 import type { BackupSource } from '../storage/backup/types.ts'
@@ -92,16 +91,11 @@ test('every member gives all that was acknowledged, and tells which state it is'
   }
 })
 
-test('an empty cluster gives an empty backup, and one below the level of SQL what it has', () => {
-  const cluster = new SmallCluster({ versions: { n2: FIRST_LEVEL } })
-  const [n1, n2] = cluster.machines as [Machine, Machine]
-  const empty = open(cluster, n1)
-  assert.deepEqual([empty.head.keys, empty.head.revision, empty.head.engineLevel], [0, 0, FIRST_LEVEL])
-  assert.equal(contentOf(cluster, n1, empty).read('dbsize'), ':0\r\n')
-  cluster.run(n1, ['set', 'k', 'v'])
-  const older = open(cluster, n2)
-  assert.deepEqual([older.head.keys, older.head.rows, older.head.engineLevel], [1, 0, FIRST_LEVEL])
-  assert.equal(contentOf(cluster, n2, older).read('get', 'k'), '$1\r\nv\r\n')
+test('an empty cluster gives an empty backup', () => {
+  const cluster = new SmallCluster()
+  const empty = open(cluster, cluster.follower)
+  assert.deepEqual([empty.head.keys, empty.head.revision, empty.head.engineLevel], [0, 0, ENGINE_LEVEL])
+  assert.equal(contentOf(cluster, cluster.follower, empty).read('dbsize'), ':0\r\n')
 })
 
 test('a new member gives backups before it votes', () => {

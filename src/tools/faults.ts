@@ -9,7 +9,7 @@ import { withCluster } from '../testing/processes/cluster.ts'
 import { hasNamespaces } from '../testing/processes/network-namespaces.ts'
 import { machineInfo } from '../testing/processes/statistics.ts'
 import { findRedisServer } from '../testing/redis-server.ts'
-import { EARLY_RELEASE, LATEST_RELEASE, RELEASE_16, RELEASE_17 } from '../testing/released/released-build.ts'
+import { LATEST_RELEASE } from '../testing/released/released-build.ts'
 import { backupDrill } from '../testing/scenarios/backup.ts'
 import { basics, hasRedisTools } from '../testing/scenarios/basics.ts'
 import { catchUp } from '../testing/scenarios/catch-up.ts'
@@ -116,20 +116,11 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   'greedy-clients': () => greedyClients(),
   connections: () => connections({ idle: 10_000, deaf: 10, slow: 10 }),
   upgrade: async ({ clients }) => {
-    const reports = []
-    // At cluster version 17, a table of this size is copied only after LOCK TABLE.
     const large = { rows: 102_000, triesEveryMix: true }
-    for (const release of [LATEST_RELEASE, RELEASE_17, RELEASE_16, EARLY_RELEASE])
-      reports.push(
-        (await upgrade(release, {
-          clients,
-          writes: 10_000,
-          commands: 500,
-          rollsBack: true,
-          ...(release.engineLevel >= RELEASE_17.engineLevel && { large }),
-        })) ?? `the released program is built from the history, which does not have ${release.commit} here`,
-      )
-    return reports
+    const report = await upgrade({ clients, writes: 10_000, commands: 500, rollsBack: true, large })
+    return (
+      report ?? `the previous release is built from the history, which lacks ${LATEST_RELEASE.commit} here`
+    )
   },
   soak: async ({ minutes }) => {
     if (!(minutes > 0)) throw new Error('--minutes must be a positive number')

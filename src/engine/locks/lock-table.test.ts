@@ -1,14 +1,17 @@
 /** Tests of the lock table's rules, limits and costs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { must } from '../../lib/assert.ts'
 import { LARGE_COMMITS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
+import { OWNER_END } from '../../sql/rows/storage-keys.ts'
 import { LockTableDriver } from '../../testing/engine/lock-table-driver.ts'
 import {
   type LockRequest,
   type ObjectLockMode,
   OVERDRAFT_LOCK,
   objectLock,
+  ownerLockOf,
   type RowLockMode,
   rowLock,
 } from './lock-request.ts'
@@ -197,4 +200,17 @@ test('P16: a request that needs too many queue jumps is refused instead of stall
   locks.meter.begin(true, 500_000_000)
   assert.equal(locks.lock(1, [object(2, 'exclusive')])?.status, 'search')
   assert.equal(locks.holder(1).waiting, null)
+})
+
+test('L15: at the upgrade, a holder of row locks gets the shared lock of their owner, once', () => {
+  const locks = new LockTableDriver()
+  const [first, second] = ['1', '2'].map((key) => row(`tablann${OWNER_END}r${key}`)) as [
+    LockRequest,
+    LockRequest,
+  ]
+  locks.lock(1, [first, second, row(`tabl${OWNER_END}r1`)])
+  locks.table.addOwnerLocks()
+  const owner = must(ownerLockOf(first), 'lock of the owner')
+  assert.deepEqual(held(locks, 1).slice(3), [`${owner.name.slice(1)} shared`])
+  assert.equal(locks.lock(2, [{ ...owner, mode: 'exclusive' }])?.status, 'queued')
 })

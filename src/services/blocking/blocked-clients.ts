@@ -50,12 +50,12 @@ export interface BlockingHost {
   readonly execute: (request: BlockedCommand, done: (result: ExecuteResult) => void) => void
   /**
    * Reads the keys' local states, in order. They are current when `done` is called. It gets null if they are
-   * unavailable now, or an error reply.
+   * unavailable now.
    */
   readonly readKeyStates: (
     database: number,
     keys: readonly AwaitedKey[],
-    done: (states: readonly KeyState[] | Buffer | null) => void,
+    done: (states: readonly KeyState[] | null) => void,
   ) => void
   /** Runs a ReadIndex round, after the pending commands of `session` if that is given. */
   readonly confirm: (session: Session | null, done: (isConfirmed: boolean) => void) => void
@@ -212,7 +212,7 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     this.#isReading = true
     this.#host.readKeyStates(first.database, lines, (states) => {
       this.#isReading = false
-      if (states === null || Buffer.isBuffer(states)) return this.#onReadFailed(lines, states)
+      if (states === null) return this.#onReadFailed(lines)
       lines.forEach((queue, i) => {
         this.#queues.learn(queue, must(states[i], 'state of a key'))
         for (const waiter of [...queue.waiters]) {
@@ -224,12 +224,11 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     })
   }
 
-  /** Waiters that have timed out can no longer get a reliable answer. An error reply goes to all waiters. */
-  #onReadFailed(lines: readonly KeyQueue[], error: Buffer | null): void {
+  /** Waiters that have timed out can no longer get a reliable answer. */
+  #onReadFailed(lines: readonly KeyQueue[]): void {
     for (const { waiters } of lines) {
       for (const waiter of [...waiters]) {
-        const isOver = error !== null || waiter.ending === 'late'
-        if (isOver && !waiter.isBusy) this.#finish(waiter, error)
+        if (waiter.ending === 'late' && !waiter.isBusy) this.#finish(waiter, null)
       }
     }
     this.#backOff()

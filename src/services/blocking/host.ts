@@ -39,7 +39,7 @@ export function blockingHost(group: Group, clock: Clock): BlockingHost {
       const words = keys.flatMap(({ key, group }) => (group === null ? [key] : [key, group]))
       const command = { spec, database, args: words.map(fromByteString) }
       group.execute(command, group.ownReadOptions('stale'), ({ reply, error }) =>
-        done(error === null ? decodeKeyStates(reply) : error === 'UPGRADING' ? reply : null),
+        done(error === null ? decodeKeyStates(reply) : null),
       )
     },
     confirm: (session, done) => group.execute(BARRIER, options(session), ({ error }) => done(error === null)),

@@ -4,8 +4,6 @@ import { test } from 'node:test'
 import type { LoginResult } from '../../api/accounts.ts'
 import type { ExecuteResult, Principal } from '../../api/execute.ts'
 import { FAILURES_MAX } from '../../engine/accounts/commands.ts'
-import { ENGINE_LEVEL } from '../../engine/level.ts'
-import { ACCOUNTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { command } from './commands.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf, SmallCluster } from './small-cluster.ts'
@@ -82,21 +80,6 @@ test('of one user made at three nodes in the same moment there is one', () => {
   )
   const said = outcomes.map((outcome) => (outcome instanceof Error ? outcome.message : outcome)).sort()
   assert.deepEqual(said, ["User 'ann' already exists", "User 'ann' already exists", "User 'ann' created"])
-})
-
-test('R7: users can be made only when every member enforces them', () => {
-  const cluster = new SmallCluster({ versions: { n3: ACCOUNTS_LEVEL - 1 } })
-  const [n1, , n3] = cluster.machines as [Machine, Machine, Machine]
-  assert.throws(() => runSql(cluster, n1, CREATE), /UPGRADING/)
-  assert.equal(logIn(cluster, n1).kind, 'wrong')
-  n3.version = ENGINE_LEVEL
-  n3.kill()
-  cluster.startAll()
-  cluster.until('the level is raised', () =>
-    cluster.machines.every(({ node }) => node?.engine.engineLevel === ENGINE_LEVEL),
-  )
-  runSql(cluster, n3, CREATE)
-  assert.equal(logIn(cluster, n1).kind, 'right')
 })
 
 test('what a user leaves who is dropped for good goes from every node, also while leaders change', () => {

@@ -4,7 +4,6 @@
  */
 
 import type { Random } from '../../lib/random.ts'
-import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { pick } from '../random-choice.ts'
 import type { Machine } from './machine.ts'
@@ -55,12 +54,12 @@ export class BankClient {
   }
 
   #ask(): void {
-    const machine = pickMachine(this.#shared, this.#random, SQL_LEVEL)
+    const machine = pickMachine(this.#shared, this.#random)
     if (machine === undefined) return
     if (!this.#bank.isOpen) return this.#open(machine)
     const what = this.#random.below(4) === 0 ? READ : this.#transfer()
     this.pending++
-    const ask = what === READ ? askSql : writerFor(this.#shared, this.#random, machine)
+    const ask = what === READ ? askSql : writerFor(this.#shared, this.#random)
     ask(machine, what, ({ error }, rows) => {
       this.pending--
       if (error?.kind === 'sql') {

@@ -1,6 +1,6 @@
 /**
  * Batch sender: the connection loop of the script and collection workloads. It sends small batches and changes nodes
- * occasionally, using only nodes whose version supports its commands.
+ * occasionally.
  */
 
 import type { Random } from '../../lib/random.ts'
@@ -14,8 +14,6 @@ const TIMEOUT_MS = 10_000
 export interface BatchSenderOptions {
   /** The client id in the history. */
   readonly id: number
-  /** The cluster version that the commands require. */
-  readonly engineLevel: number
   /** Sends one request, within an event of the node. */
   readonly send: (connection: SimClientConnection) => void
 }
@@ -49,10 +47,10 @@ export class BatchSender {
   }
 
   #connect(): SimClientConnection | null {
-    const { id, engineLevel } = this.#options
+    const { id } = this.#options
     const current = this.#connections.at(-1)
     if (current?.isOpen === true && this.#random.float() > 0.05) return current
-    const machine = pickMachine(this.#shared, this.#random, engineLevel)
+    const machine = pickMachine(this.#shared, this.#random)
     if (machine === undefined || machine.node === null) return null
     const connection = new SimClientConnection(id, machine, machine.node, this.#shared.recorder, TIMEOUT_MS)
     this.#connections = [...this.#connections.filter(({ pending }) => pending > 0), connection]

@@ -6,12 +6,6 @@
 
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
 import type { Random } from '../../lib/random.ts'
-import {
-  COLLECTIONS_LEVEL,
-  CONSUMER_GROUPS_LEVEL,
-  HYPERLOGLOG_LEVEL,
-  ORDERS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
 import { ALL, type CollectionsReply, NO_SUCH_KEY } from '../checkers/collections-model.ts'
 import { pick } from '../random-choice.ts'
 import { BatchSender } from './batch-sender.ts'
@@ -137,13 +131,12 @@ export class CollectionClient {
     this.#groups = groups
     this.#random = random
     this.#kinds = id % 2 === 0 ? UNORDERED : ORDERED
-    const engineLevel = id % 2 === 0 ? COLLECTIONS_LEVEL : ORDERS_LEVEL
     const send = (connection: SimClientConnection): void => this.#sendOne(connection)
-    this.roamer = new BatchSender(shared, random, { id: FIRST_ID + id, engineLevel, send })
+    this.roamer = new BatchSender(shared, random, { id: FIRST_ID + id, send })
   }
 
   #sendOne(connection: SimClientConnection): void {
-    const group = this.#groups.latest(this.#pickKind(connection.node.engine.engineLevel))
+    const group = this.#groups.latest(this.#pickKind())
     const next = (): Words => this.#words(group)
     if (group.kind === 'consumer groups' && this.#random.below(3) === 0) this.#deliver(connection, group)
     if (this.#random.float() < 0.7) return connection.send(requestOf(group, [next()], 'alone'))
@@ -180,13 +173,9 @@ export class CollectionClient {
     connection.send(requestOf(group, [read], 'alone'))
   }
 
-  /** The newer kinds are used only once the cluster version has them. */
-  #pickKind(engineLevel: number): Kind {
-    const [newer, level] =
-      this.#kinds === ORDERED
-        ? (['consumer groups', CONSUMER_GROUPS_LEVEL] as const)
-        : (['hyperloglogs', HYPERLOGLOG_LEVEL] as const)
-    return engineLevel >= level && this.#random.below(3) === 0 ? newer : this.#pick(...this.#kinds)
+  #pickKind(): Kind {
+    const derived = this.#kinds === ORDERED ? 'consumer groups' : 'hyperloglogs'
+    return this.#random.below(3) === 0 ? derived : this.#pick(...this.#kinds)
   }
 
   #words(group: KeyGroup): Words {

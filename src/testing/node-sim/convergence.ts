@@ -4,6 +4,7 @@
  * checked.
  */
 
+import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { must } from '../../lib/assert.ts'
 import { fromByteString } from '../../lib/bytes.ts'
@@ -77,7 +78,7 @@ export class Convergence {
       () => this.#members().every(isReady),
     )
     this.#await(LEVEL_MS, 'the engine level is raised on all members', () =>
-      this.#members().every(({ node }) => node?.engine.engineLevel === params.engineLevel),
+      this.#members().every(({ node }) => node?.engine.engineLevel === ENGINE_LEVEL),
     )
     if (params.shards > 0) this.#awaitBalance()
     this.#simulation.transactions?.finish(this.#members())

@@ -3,6 +3,7 @@
  * fault ends is restarted later, and end() heals everything.
  */
 
+import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import { MINIMUM_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { RaftGroup } from '../../replica/raft-group.ts'
@@ -110,7 +111,7 @@ export class FaultInjector {
   /** Heals all faults: no process is paused, and the disks and the network work. */
   end(): void {
     this.#ended = true
-    const { network, machines, params } = this.#cluster
+    const { network, machines } = this.#cluster
     network.resetRate = 0
     network.heal()
     for (const { sim } of machines) {
@@ -121,7 +122,7 @@ export class FaultInjector {
     }
     for (const resume of this.#resumes) resume()
     // All machines are upgraded in the end.
-    for (const machine of machines) if (machine.version < params.engineLevel) this.#changeVersion(machine)
+    for (const machine of machines) if (machine.version < ENGINE_LEVEL) this.#changeVersion(machine)
   }
 
   #every(kind: string, meanMs: number, action: (random: Random) => boolean): void {
@@ -338,8 +339,7 @@ export class FaultInjector {
 
   /** R7: kills the process and upgrades it to the newest version, or downgrades it to the previous one. */
   #changeVersion(machine: Machine): void {
-    const { engineLevel } = this.#cluster.params
-    machine.version = machine.version < engineLevel ? engineLevel : MINIMUM_LEVEL
+    machine.version = machine.version < ENGINE_LEVEL ? ENGINE_LEVEL : MINIMUM_LEVEL
     machine.kill()
   }
 

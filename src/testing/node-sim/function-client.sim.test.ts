@@ -2,12 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Libraries } from '../../engine/functions/libraries.ts'
-import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { intercept } from '../patch.ts'
 import { WITHOUT_WATCHERS } from './params.ts'
 import { runNodeSeed } from './simulation.ts'
 
-const params = { ...WITHOUT_WATCHERS, engineLevel: ENGINE_LEVEL, callers: 2, clients: 1, faultyMs: 2_000 }
+const params = { ...WITHOUT_WATCHERS, callers: 2, clients: 1, faultyMs: 2_000 }
 
 test('under faults every node calls the current library, as it was after loading', () => {
   for (const seed of [1, 2]) {

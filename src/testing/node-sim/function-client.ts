@@ -5,7 +5,6 @@
  */
 
 import type { Random } from '../../lib/random.ts'
-import { FUNCTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { libraryCode } from '../engine/function-cases.ts'
 import { BatchSender } from './batch-sender.ts'
 import { command } from './commands.ts'
@@ -44,7 +43,7 @@ export class FunctionClient {
     this.#random = random
     this.#id = id
     const send = (connection: SimClientConnection): void => this.#sendOne(connection)
-    this.roamer = new BatchSender(shared, random, { id: FIRST_ID + id, engineLevel: FUNCTIONS_LEVEL, send })
+    this.roamer = new BatchSender(shared, random, { id: FIRST_ID + id, send })
   }
 
   get #name(): string {

@@ -3,8 +3,6 @@
  * A bug that random faults rarely expose has a directed schedule: only the clients and faults that it needs.
  */
 
-import { ENGINE_LEVEL } from '../../engine/level.ts'
-import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { runClockHistory } from '../clock-sim/simulation.ts'
 import { injectBug, isRaftBug, type RaftBug } from '../core-sim/injected-bugs.ts'
 import { runMigrationSeed } from '../migration-sim/simulation.ts'
@@ -69,7 +67,6 @@ const BACKUPS: Partial<NodeSimParams> = {
 
 const WORKERS: Partial<NodeSimParams> = {
   ...WITHOUT_WATCHERS,
-  engineLevel: ENGINE_LEVEL,
   faultyMs: 1_200,
   clients: 1,
   workers: 5,
@@ -77,7 +74,6 @@ const WORKERS: Partial<NodeSimParams> = {
 
 const LIVE: Partial<NodeSimParams> = {
   ...WITHOUT_WATCHERS,
-  engineLevel: ENGINE_LEVEL,
   mirrors: 6,
   clients: 1,
   liveTtlSeconds: 0,
@@ -85,7 +81,6 @@ const LIVE: Partial<NodeSimParams> = {
 
 const USERS: Partial<NodeSimParams> = {
   ...WITHOUT_WATCHERS,
-  engineLevel: ENGINE_LEVEL,
   people: 3,
   clients: 1,
 }
@@ -108,7 +103,6 @@ const LAGGING: Partial<NodeSimParams> = {
 const QUIET: Partial<NodeSimParams> = {
   ...WITHOUT_WATCHERS,
   ...NO_FAULTS,
-  engineLevel: ENGINE_LEVEL,
   nodes: 3,
   faultyMs: 1_500,
   clients: 2,
@@ -187,7 +181,7 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   ...inNodes(
     { tellers: 0, workers: 0 },
     {
-      levelNotAsked: /is at engine level \d+, n\d knows 1/,
+      levelNotAsked: /is at engine level \d+, n\d knows \d+/,
     },
   ),
   ...inNodes(
@@ -291,11 +285,10 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     { twoHolders: /an undetected deadlock/, planAlwaysRetried: /Livelock/ },
   ),
   ...inNodes(
-    { ...TRANSACTIONS, transactionMix: 'loads', nodes: 1, faultyMs: 300, engineLevel: LAYERS_LEVEL - 1 },
+    { ...TRANSACTIONS, transactionMix: 'loads', nodes: 1, faultyMs: 300 },
     {
       stagedRecordsKept: /belongs to no table/,
       lastStagingSkipped: /Lost update|Part of a load|lists have|wrong row count/,
-      copyWithoutLocks: /Lost update|Unexpected error|an orphan/,
     },
   ),
   ...inNodes(EXPIRING, { implicitHolder: /had lost a lock/, planWithoutHolder: /had lost a lock/ }),

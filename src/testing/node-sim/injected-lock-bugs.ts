@@ -5,7 +5,6 @@ import { lockCommands } from '../../engine/locks/commands.ts'
 import { ConflictCheck } from '../../engine/locks/conflict-check.ts'
 import { DeadlockSearch } from '../../engine/locks/deadlock-search.ts'
 import { decodeHeld, decodeLockOrder } from '../../engine/locks/lock-codec.ts'
-import { LOCK_KINDS } from '../../engine/locks/lock-request.ts'
 import { LockTable } from '../../engine/locks/lock-table.ts'
 import { Rows } from '../../engine/state/rows.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
@@ -171,12 +170,6 @@ export const lockBugs = {
       }),
     )
   },
-  /** P23: a table is copied while others may still write it and the tables that are linked to it. */
-  copyWithoutLocks: () =>
-    intercept(Holder.prototype, 'holds', ({ original }, request, scope) => {
-      const isTableLock = request.name.startsWith(LOCK_KINDS.object) && request.mode === 'exclusive'
-      return isTableLock || original(request, scope)
-    }),
 } satisfies Record<string, () => () => void>
 
 function revive({ lockTable, sender }: CommandContext, number: number): void {

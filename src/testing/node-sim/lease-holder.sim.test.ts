@@ -3,14 +3,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CommandContext } from '../../engine/context.ts'
 import { leaseCommands } from '../../engine/leases/commands.ts'
-import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { intercept, patch } from '../patch.ts'
 import { WITHOUT_WATCHERS } from './params.ts'
 import { runNodeSeed } from './simulation.ts'
 
 const params = {
   ...WITHOUT_WATCHERS,
-  engineLevel: ENGINE_LEVEL,
   leaseHolders: 3,
   clients: 1,
   faultyMs: 4_000,

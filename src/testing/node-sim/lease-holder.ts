@@ -11,7 +11,6 @@ import { leaseCommands } from '../../engine/leases/commands.ts'
 import type { Row } from '../../engine/state/store.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
-import { LEASES_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Command, CommandSpec } from '../../protocol/commands.ts'
 import type { KvOperation } from '../../protocol/kv.ts'
 import { decodeKvReply, isKvFailure } from '../../protocol/kv-reply.ts'
@@ -203,7 +202,7 @@ export class LeaseHolder {
 
   /** Sends to any node. `sentMs` is a lower bound on the command's log time. */
   #send(command: Command, done: (result: ExecuteResult, sentMs: number, node: Node) => void): void {
-    const machine = pickMachine(this.#shared, this.#random, LEASES_LEVEL)
+    const machine = pickMachine(this.#shared, this.#random)
     const node = machine?.node
     if (machine === undefined || node == null) return
     const { process } = machine.sim

@@ -8,7 +8,6 @@ import { ROOT } from '../../api/execute.ts'
 import type { LiveChange, LiveError, LiveRequest, LiveSubscription } from '../../api/live.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
-import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { LiveQueryMirror, textOf } from '../live/mirror.ts'
 import { pick, pickIfAny } from '../random-choice.ts'
@@ -96,7 +95,7 @@ export class LiveClient {
       if (isOther) this.#runOnNode(node, () => this.#toggleBackpressure())
       return
     }
-    const up = machines.filter((machine) => machine.isUp && machine.version >= SQL_LEVEL)
+    const up = machines.filter((machine) => machine.isUp)
     this.#machine = pickIfAny(random, up) ?? null
     const chosen = this.#machine?.node ?? null
     this.#node = chosen

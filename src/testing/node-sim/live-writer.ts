@@ -1,7 +1,6 @@
 /** Writer of the live query workload: changes the table through any node, regardless of earlier outcomes. */
 
 import type { Random } from '../../lib/random.ts'
-import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { pick } from '../random-choice.ts'
 import type { LiveOracle } from './live-oracle.ts'
 import { askSql, TRANSACTION_FAULTS, writerFor } from './sql-client.ts'
@@ -43,12 +42,12 @@ export class LiveWriter {
   }
 
   #ask(): void {
-    const machine = pickMachine(this.#shared, this.#random, SQL_LEVEL)
+    const machine = pickMachine(this.#shared, this.#random)
     if (machine === undefined) return
     const ttlSeconds = this.#shared.params.liveTtlSeconds
     const text = ttlSeconds === 0 ? this.#statement() : this.#streamStatement(ttlSeconds)
     this.#pending++
-    const ask = ttlSeconds === 0 ? writerFor(this.#shared, this.#random, machine) : askSql
+    const ask = ttlSeconds === 0 ? writerFor(this.#shared, this.#random) : askSql
     ask(machine, text, ({ error }) => {
       this.#pending--
       if (error === null) this.#truth.counts.liveWritten++

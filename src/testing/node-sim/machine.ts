@@ -6,6 +6,7 @@
 
 import type { BackupPlan } from '../../api/backup-plan.ts'
 import type { AdminRequest } from '../../api/execute.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Logger } from '../../lib/logger.ts'
@@ -143,7 +144,7 @@ export class Machine {
     const { network, name, params } = options
     this.name = name
     this.shards = params.shards
-    this.version = options.version ?? params.engineLevel
+    this.version = options.version ?? ENGINE_LEVEL
     this.newestVersion = this.version
     this.#options = options
     const { latencyMs, syncMs, clockSkewMs, clockDrift, slowSync } = params

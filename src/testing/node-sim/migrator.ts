@@ -6,7 +6,6 @@
 
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
-import { ATOMIC_SCHEMA_LEVEL, SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { Machine } from './machine.ts'
 import { askSql, writerFor } from './sql-client.ts'
@@ -76,9 +75,8 @@ export class Migrator {
   }
 
   #act(): void {
-    const machine = pickMachine(this.#shared, this.#random, SQL_LEVEL)
-    // Older cluster versions refuse these statements.
-    if (machine === undefined || (machine.node?.engine.engineLevel ?? 0) < ATOMIC_SCHEMA_LEVEL) return
+    const machine = pickMachine(this.#shared, this.#random)
+    if (machine === undefined) return
     const random = this.#random
     const table = tableOn(machine)
     if (table === null) return askSql(machine, CREATE, () => {})
@@ -87,7 +85,7 @@ export class Migrator {
     if (kind === 0) return this.#migrate(machine, current)
     if (kind === 1) return this.#read(machine, current)
     const row = `(${random.below(IDS)}, ${random.below(VALUES)})`
-    const ask = writerFor(this.#shared, random, machine)
+    const ask = writerFor(this.#shared, random)
     ask(
       machine,
       `INSERT INTO migrated (id, n) VALUES ${row} ON CONFLICT (id) DO UPDATE SET n = excluded.n`,

@@ -2,9 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SqlRunResult } from '../../api/sql.ts'
-import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
-import { RESULTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { RowList } from '../queries/sql-node.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf, SmallCluster } from './small-cluster.ts'
@@ -51,28 +49,4 @@ test('R13: a repeat through another node gets the first answer, after the first 
     )
     assert.deepEqual(runSql(cluster, machine, 'SELECT m FROM t'), [[2], [2], [4]])
   }
-})
-
-test('R7: at version 9 errors state that the write was applied, and its keys hold after the upgrade', () => {
-  const cluster = new SmallCluster({ versions: { n3: RESULTS_LEVEL - 1 } })
-  const [n1, n2, n3] = cluster.machines as [Machine, Machine, Machine]
-  runSql(cluster, n1, CREATE)
-  assert.deepEqual(ask(cluster, n1, FAILING), ['ANSWER_FAILED', 'applied'])
-  const transaction = 'BEGIN; UPDATE t SET n = n - 1; SELECT 1 / (n + 1) FROM t; COMMIT; SELECT 1'
-  assert.deepEqual(ask(cluster, n1, transaction), ['ANSWER_FAILED', 'partial'])
-  assert.equal(ask(cluster, n1, RETURNING)[0], 'ok')
-  assert.deepEqual(ask(cluster, n1, RENAMING), ['ok', 'applied'])
-  const repeat = () => {
-    assert.deepEqual(ask(cluster, n2, RETURNING), ['REPLY_NOT_KEPT', 'applied'])
-    assert.deepEqual(ask(cluster, n2, RENAMING), ['ok', 'applied'])
-    assert.deepEqual(runSql(cluster, n3, 'SELECT m FROM t'), [[-1], [2], [3]])
-  }
-  repeat()
-  n3.version = ENGINE_LEVEL
-  n3.kill()
-  cluster.startAll()
-  cluster.until('the upgrade', () =>
-    cluster.machines.every(({ node }) => node?.engine.engineLevel === ENGINE_LEVEL),
-  )
-  repeat()
 })

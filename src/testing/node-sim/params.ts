@@ -3,7 +3,6 @@
  * faults. Most kinds of faults are absent from most seeds, so common faults do not drown out rare combinations.
  */
 
-import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { DEFAULT_REPLICAS } from '../../protocol/shards.ts'
@@ -126,8 +125,7 @@ export interface NodeSimParams {
   /** How long one machine is cut off or paused, once in the run; 0 = never. Lock leases expire after 10 s (P18). */
   readonly outageMs: number
 
-  /** R7: the cluster version of the newest binary, and how many machines start with the previous release. */
-  readonly engineLevel: number
+  /** R7: how many machines start with the previous release. */
   readonly olderPrograms: number
   /** Mean milliseconds until a machine is restarted with another version; 0 = never. */
   readonly otherProgramMs: number
@@ -273,7 +271,6 @@ function drawAll(random: Random): NodeSimParams {
     ...{ domains: 0, movesReplicas: false, placementMs: 0, departureMs: DEPARTURE_MS },
     ...{ owners: 0, ownerClients: 6, ownerMix: 'all', warmsUp: false },
 
-    engineLevel: ENGINE_LEVEL,
     olderPrograms: pick(0, 0, 0, 1, 1, 5),
     otherProgramMs: sometimes(0.4, 300, 1500),
     scripters: pick(0, 1, 2),

@@ -11,7 +11,6 @@ import { transactionCommand } from '../../engine/transactions/transaction-comman
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
-import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { isErrorReply } from '../../protocol/reply.ts'
 import { pick, pickIfAny } from '../random-choice.ts'
 import { type CommandOutcome, command, outcomeOf, type ParsedReply, parseReply } from './commands.ts'
@@ -108,15 +107,12 @@ export class QueueWorker {
   }
 
   #machine(): Machine | undefined {
-    const up = this.#shared.machines.filter(
-      ({ isUp, leaving, node, version }) =>
-        isUp && !leaving && version >= ORDERS_LEVEL && (node?.engine.engineLevel ?? 0) >= ORDERS_LEVEL,
-    )
+    const up = this.#shared.machines.filter(({ isUp, leaving }) => isUp && !leaving)
     return pickIfAny(this.#random, up)
   }
 
-  #usesGroup({ engine }: Node): boolean {
-    return engine.engineLevel >= CONSUMER_GROUPS_LEVEL && this.#random.below(4) === 0
+  #usesGroup(): boolean {
+    return this.#random.below(4) === 0
   }
 
   #push(): void {
@@ -126,7 +122,7 @@ export class QueueWorker {
     const word = this.#random.below(2) === 0 ? 'lpush' : 'rpush'
     const key = pick(this.#random, QUEUES)
     const job = this.#oracle.push(this.#random.below(8) === 0)
-    const isForGroup = this.#usesGroup(node)
+    const isForGroup = this.#usesGroup()
     const create = command('xgroup|create', STREAM, 'g', 0, 'MKSTREAM')
     const given = isForGroup
       ? transactionCommand([], [create, command('xadd', STREAM, 'MAXLEN', 100, '*', 'job', job)])
@@ -156,7 +152,7 @@ export class QueueWorker {
 
   #wait(machine: Machine, node: Node): void {
     const { process } = machine.sim
-    const way = this.#usesGroup(node) ? 'group' : this.#random.below(3) === 0 ? 'move' : 'pop'
+    const way = this.#usesGroup() ? 'group' : this.#random.below(3) === 0 ? 'move' : 'pop'
     const seconds = [0, 0.02, 0.2, 1][this.#random.below(4)] as number
     const [first, second] = this.#random.below(2) === 0 ? QUEUES : [...QUEUES].reverse()
     const given = {

@@ -125,11 +125,3 @@ test('R22: SQL over HTTP takes one round trip on every node, also in a shard', (
       assert.deepEqual(counts, [1, 1], `${table} at ${machine.name}`)
     }
 })
-
-test('R22: before cluster version 18, only a provisional write takes a second round trip', () => {
-  const cluster = withWebSchema(farApart({ versions: { n1: 17 } }))
-  for (const machine of [cluster.leader, cluster.follower]) {
-    const { GET, SET, 'SELECT by key': select, INSERT } = webCounts(cluster, machine)
-    assert.deepEqual([GET, SET, select, INSERT], [1, 1, 1, 2])
-  }
-})

@@ -1,21 +1,18 @@
 /** Tests of Q18: a schema statement is atomic and reports its own outcome. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
-import { ATOMIC_SCHEMA_LEVEL } from '../../protocol/cluster-versions.ts'
 import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { Machine } from './machine.ts'
-import { SmallCluster, type SmallClusterOptions } from './small-cluster.ts'
+import { SmallCluster } from './small-cluster.ts'
 import { askSql, runSql, runSqlAtOnce } from './sql-client.ts'
 
-const LEVEL_9: SmallClusterOptions = { versions: { n3: ATOMIC_SCHEMA_LEVEL - 1 } }
 const REPLACE_ALL = `ALTER TABLE app.t DROP COLUMN note, DROP CONSTRAINT lim, ADD CONSTRAINT lim CHECK (n > -5),
   ADD COLUMN tag TEXT DEFAULT 'x', ADD CONSTRAINT pair UNIQUE (tag, n)`
 
-function setUp(options: SmallClusterOptions = {}) {
-  const cluster = new SmallCluster(options)
+function setUp() {
+  const cluster = new SmallCluster()
   const liveMachine = () =>
     must(
       cluster.machines.find(({ node }) => node !== null),
@@ -146,30 +143,25 @@ test('a change rolls back if the name that it gives its table is taken meanwhile
   assert.deepEqual(run('SELECT note FROM t WHERE id = 1'), [['precious']])
 })
 
-for (const [level, options] of [
-  [9, LEVEL_9],
-  [10, {}],
-] as const) {
-  test(`concurrent CREATE INDEX statements get their own results at cluster version ${level}`, () => {
-    const { cluster, run } = setUp(options)
-    const [n1, n2] = cluster.machines as [Machine, Machine]
-    for (const names of ['a b', 'same same']) {
-      const [first, second] = names.split(' ')
-      // The first statement must not have to wait for the one before it.
-      cluster.pass(100)
-      const [good, bad] = runSqlAtOnce(cluster, [
-        [n1, `CREATE UNIQUE INDEX ${first} ON t (n)`],
-        [n2, `CREATE UNIQUE INDEX ${second} ON t (note)`],
-      ])
-      assert.match(String(good), /created successfully/)
-      assert.ok(bad instanceof Error)
-    }
-    assert.deepEqual(run('SHOW INDEXES FROM t'), [
-      ['a', 'n', true, 'ready', null],
-      ['same', 'n', true, 'ready', null],
+test('concurrent CREATE INDEX statements get their own results', () => {
+  const { cluster, run } = setUp()
+  const [n1, n2] = cluster.machines as [Machine, Machine]
+  for (const names of ['a b', 'same same']) {
+    const [first, second] = names.split(' ')
+    // The first statement must not have to wait for the one before it.
+    cluster.pass(100)
+    const [good, bad] = runSqlAtOnce(cluster, [
+      [n1, `CREATE UNIQUE INDEX ${first} ON t (n)`],
+      [n2, `CREATE UNIQUE INDEX ${second} ON t (note)`],
     ])
-  })
-}
+    assert.match(String(good), /created successfully/)
+    assert.ok(bad instanceof Error)
+  }
+  assert.deepEqual(run('SHOW INDEXES FROM t'), [
+    ['a', 'n', true, 'ready', null],
+    ['same', 'n', true, 'ready', null],
+  ])
+})
 
 test('of concurrent statements on different tables, only one gets an index name', () => {
   const { cluster, run } = setUp()
@@ -181,23 +173,6 @@ test('of concurrent statements on different tables, only one gets an index name'
     [n3, 'CREATE TABLE v (id INT, CONSTRAINT same UNIQUE (id))'],
   ])
   assert.equal(outcomes.filter((outcome) => /already exists/.test(String(outcome))).length, 2)
-})
-
-test('cluster version 9 refuses what it cannot undo, and finishes a validation across the upgrade', (t) => {
-  const { cluster, run, send, beginPaused } = setUp(LEVEL_9)
-  const [n1, n2, n3] = cluster.machines as [Machine, Machine, Machine]
-  assert.throws(() => run(REPLACE_ALL), /nothing was changed: .* requires cluster version 10/)
-  assert.throws(() => run('ALTER TABLE t ADD CHECK (n > 0)'), /id = 1 violates/)
-  const { answer, resume } = beginPaused(t, n1, 'ALTER TABLE app.t ALTER n SET NOT NULL')
-  n3.version = ENGINE_LEVEL
-  n3.kill()
-  cluster.startAll()
-  cluster.until('the upgrade', () => n2.node?.engine.engineLevel === ENGINE_LEVEL)
-  const next = send(n2, REPLACE_ALL)
-  resume()
-  assert.deepEqual([answer(), next()], ['ok', 'ok'])
-  assert.throws(() => run('INSERT INTO t (id) VALUES (3)'), /cannot be NULL/)
-  run("INSERT INTO t VALUES (3, 100, 'y')")
 })
 
 test('DROP NAMESPACE CASCADE drops any number of tables in one step', () => {

@@ -1,8 +1,6 @@
 /** Tests of the schema on simulated nodes: a change is visible on all nodes at once, also with concurrent changes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ENGINE_LEVEL } from '../../engine/level.ts'
-import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Machine } from './machine.ts'
 import { SmallCluster } from './small-cluster.ts'
 import { runSql, runSqlAtOnce, type SimSqlOutcome } from './sql-client.ts'
@@ -97,19 +95,4 @@ test('Q5: a node that was down has the schema when it is back', () => {
   assert.deepEqual(runSql(cluster, n3, 'SELECT id, age FROM app.t'), [[1, 2]])
   const names = (runSql(cluster, n3, 'SHOW TABLES IN app') as string[][]).map(([, name]) => name)
   assert.deepEqual(names, ['t', 'v'])
-})
-
-test('R7: SQL waits until every node knows it; then there is the first namespace', () => {
-  const cluster = new SmallCluster({ versions: { n3: SQL_LEVEL - 1 } })
-  const [n1, , n3] = cluster.machines as [Machine, Machine, Machine]
-  assert.throws(() => runSql(cluster, n1, 'CREATE NAMESPACE app'), /UPGRADING/)
-  n3.version = ENGINE_LEVEL
-  n3.kill()
-  cluster.startAll()
-  cluster.until('the level is raised', () =>
-    cluster.machines.every(({ node }) => node?.engine.engineLevel === ENGINE_LEVEL),
-  )
-  runSql(cluster, n3, 'CREATE NAMESPACE app')
-  const names = (runSql(cluster, n1, 'SHOW NAMESPACES') as string[][]).map(([name]) => name)
-  assert.deepEqual(names, ['app', 'default'])
 })

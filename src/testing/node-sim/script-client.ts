@@ -7,7 +7,6 @@
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
 import { sha1Hex } from '../../lib/digests.ts'
 import type { Random } from '../../lib/random.ts'
-import { SCRIPTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { BatchSender } from './batch-sender.ts'
 import { asFlag, asValue, command, type ParsedReply, paddedValue, withoutPadding } from './commands.ts'
@@ -90,7 +89,7 @@ export class ScriptClient {
     this.#registry = registry
     this.#random = random
     const send = (connection: SimClientConnection): void => this.#sendOne(connection)
-    this.roamer = new BatchSender(shared, random, { id: FIRST_ID + id, engineLevel: SCRIPTS_LEVEL, send })
+    this.roamer = new BatchSender(shared, random, { id: FIRST_ID + id, send })
     shared.recorder.counters.add(NEVER).add('h0').add('h1')
     shared.recorder.keys.add(NEVER)
   }

@@ -3,6 +3,7 @@
  * everything, so a violation can be replayed with `runNodeSeed(seed)`.
  */
 
+import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { AssertionError, must } from '../../lib/assert.ts'
 import { isBug } from '../../lib/coded-error.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
@@ -301,7 +302,7 @@ class NodeSimulation {
       name,
       params: this.params,
       cluster: this.founders.includes(name) ? this.founders : [...known, name],
-      version: this.machines.length < this.params.olderPrograms ? MINIMUM_LEVEL : this.params.engineLevel,
+      version: this.machines.length < this.params.olderPrograms ? MINIMUM_LEVEL : ENGINE_LEVEL,
       onEnd: () => {
         this.ownEnds++
       },

@@ -4,7 +4,6 @@ import type { SqlRunResult, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
-import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import type { Dialect } from '../../sql/environment.ts'
 import type { Value } from '../../sql/types/value.ts'
@@ -74,13 +73,8 @@ export function askInTransaction(machine: Machine, text: string, done: SqlCallba
 export const TRANSACTION_FAULTS: readonly string[] = ['LOCKS_LOST', 'QUERY_TIMEOUT']
 
 /** How a workload sends a write. In a seed with layers, most are transactions. */
-export function writerFor(
-  { params }: ClientWorld,
-  random: Random,
-  { node }: Machine,
-): typeof askInTransaction {
-  const hasLayers = params.usesLayers && (node?.engine.engineLevel ?? 0) >= LAYERS_LEVEL
-  return hasLayers && random.below(4) > 0 ? askInTransaction : askSql
+export function writerFor({ params }: ClientWorld, random: Random): typeof askInTransaction {
+  return params.usesLayers && random.below(4) > 0 ? askInTransaction : askSql
 }
 
 /** Must be called within an event of the node. */

@@ -3,7 +3,6 @@
 import type { EditAccount } from '../../api/accounts.ts'
 import { ownerOf } from '../../engine/accounts/account.ts'
 import type { Random } from '../../lib/random.ts'
-import { ACCOUNTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf } from './small-cluster.ts'
 import { askSql } from './sql-client.ts'
@@ -39,7 +38,7 @@ export class UserAdminClient {
   }
 
   #act(): void {
-    const machine = pickMachine(this.#shared, this.#random, ACCOUNTS_LEVEL)
+    const machine = pickMachine(this.#shared, this.#random)
     const name = this.#names[this.#random.below(this.#names.length)]
     if (machine === undefined || name === undefined) return
     if (!this.#hasTables) return this.#ask(machine, TABLES)

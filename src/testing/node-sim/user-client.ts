@@ -11,7 +11,6 @@ import { ownerOf } from '../../engine/accounts/account.ts'
 import { authorizeCommand } from '../../frontends/gate/authorization.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
-import { ACCOUNTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { pick, pickIfAny } from '../random-choice.ts'
 import { command } from './commands.ts'
 import type { Machine } from './machine.ts'
@@ -109,7 +108,7 @@ export class UserClient {
 
   #logIn(): void {
     const { machines } = this.#shared
-    const up = machines.filter(({ isUp, leaving, version }) => isUp && !leaving && version >= ACCOUNTS_LEVEL)
+    const up = machines.filter(({ isUp, leaving }) => isUp && !leaving)
     const machine = pickIfAny(this.#random, up)
     const node = machine?.node ?? null
     if (machine === undefined || node === null) return

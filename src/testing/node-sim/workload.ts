@@ -33,8 +33,8 @@ export function repeat(
   })
 }
 
-/** Picks a running machine that is not leaving and whose binary supports the cluster version `level`. */
-export function pickMachine({ machines }: ClientWorld, random: Random, level = 0): Machine | undefined {
-  const up = machines.filter(({ node, leaving, version }) => node !== null && !leaving && version >= level)
+/** Picks a running machine that is not leaving. */
+export function pickMachine({ machines }: ClientWorld, random: Random): Machine | undefined {
+  const up = machines.filter(({ node, leaving }) => node !== null && !leaving)
   return pickIfAny(random, up)
 }

@@ -1,6 +1,6 @@
 /**
- * Released binaries, built from this repository's history, for mixed-version clusters. They are unavailable without the
- * history, as in an unpacked archive or a shallow clone.
+ * Released binaries, built from this repository's history, for upgrades and for old data. They are unavailable without
+ * the history, as in an unpacked archive or a shallow clone.
  */
 import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -29,7 +29,7 @@ const PARTS = ['src', 'scripts', 'package.json', 'tsconfig.json']
 const BUNDLER_PLUGIN = 'scripts/chunk-scripts.mjs'
 
 /** Builds it once and returns its node-main.js for NodeProcess.entry, or null if the commit is not in the history. */
-export async function releasedEntry({ commit }: Release = EARLY_RELEASE): Promise<string | null> {
+export async function releasedEntry({ commit }: Release = LATEST_RELEASE): Promise<string | null> {
   const folder = join(ROOT, '.tmp', `released-${commit}`)
   const entry = join(folder, 'dist', 'testing', 'processes', 'node-main.js')
   if (existsSync(entry)) return entry

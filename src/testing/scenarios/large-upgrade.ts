@@ -1,7 +1,4 @@
-/**
- * Large transactions with LOCK TABLE during a rolling upgrade (L15). The cluster version decides whether they copy
- * their table or use a layer, and they must commit either way.
- */
+/** Large transactions during a rolling upgrade, with either binary at the gateway node and at the leader. */
 import assert from 'node:assert/strict'
 import { runSql } from '../clients/sql-request.ts'
 import { ENTRY, type NodeProcess } from '../processes/node-process.ts'

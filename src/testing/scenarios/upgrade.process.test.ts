@@ -2,12 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sized } from '../extended.ts'
-import { LATEST_RELEASE } from '../released/released-build.ts'
 import { upgrade } from './upgrade.ts'
 
-test('R7, L15: the latest release is upgraded node by node, under load and with open transactions', async (t) => {
+test('R7: the latest release is upgraded node by node, under load and with open transactions', async (t) => {
   const large = { rows: 22_000, triesEveryMix: sized(false, true) }
-  const report = await upgrade(LATEST_RELEASE, {
+  const report = await upgrade({
     clients: 3,
     writes: 100,
     commands: 30,

@@ -1,5 +1,5 @@
 /**
- * Rolling upgrade scenario: a cluster of a released binary is upgraded to this build node by node, under load.
+ * Rolling upgrade scenario: a cluster of the previous release is upgraded to this build node by node, under load.
  * Meanwhile clients send every command that this build knows to nodes of both versions. Anything that an older node
  * does not support must be refused before it reaches that node, and all nodes must hold the same data.
  */
@@ -8,13 +8,12 @@ import type { Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
-import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
 import type { TestArgument } from '../engine/engine-client.ts'
 import { LuaGenerator } from '../engine/lua-generator.ts'
 import { MixedGenerator } from '../engine/mixed-generator.ts'
-import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster.ts'
+import { NO_REFUSALS, type TestCluster } from '../processes/cluster.ts'
 import { CounterLoad } from '../processes/counter-load.ts'
 import { ENTRY, type NodeProcess } from '../processes/node-process.ts'
 import { SqlLoad } from '../processes/sql-load.ts'
@@ -23,7 +22,7 @@ import { until } from '../processes/wait.ts'
 import { type KeyWriter, writeAll } from '../processes/writer.ts'
 import { TABLE_FEATURES_17 } from '../released/features-17.ts'
 import { TABLE_FEATURES_18 } from '../released/features-18.ts'
-import { type Release, releasedEntry } from '../released/released-build.ts'
+import { LATEST_RELEASE, releasedEntry } from '../released/released-build.ts'
 import { inSchema, readFeature, useFeature } from '../released/schema-feature.ts'
 import { LargeUpgrade, type LargeUpgradeOptions } from './large-upgrade.ts'
 import { type AroundRestart, withOpenTransactions } from './open-transactions.ts'
@@ -37,8 +36,7 @@ export interface UpgradeOptions {
   readonly commands: number
   /** Two nodes are first upgraded and rolled back. */
   readonly rollsBack: boolean
-  /** Requires a release with cluster version 17 or later. */
-  readonly large?: LargeUpgradeOptions
+  readonly large: LargeUpgradeOptions
 }
 
 export interface UpgradeReport extends UpgradeOptions {
@@ -49,8 +47,6 @@ export interface UpgradeReport extends UpgradeOptions {
   readonly sqlAcknowledged: number
   /** Commands of a later cluster version that were refused while an older node was a member. */
   readonly refused: number
-  /** How an upgraded node answered the newest SQL features during that time. */
-  readonly mixedFeatures: Readonly<Record<string, string>>
   /** When large transactions committed. */
   readonly largeMoments?: readonly string[]
 }
@@ -65,31 +61,25 @@ const DATABASE = 5
 const FAR_REACHING = /^(flushall|swapdb)$/i
 /** The error for a command that an older node does not support (docs/operations/upgrade.md). */
 const UPGRADING = /^TRYAGAIN a node of the cluster .* was not applied/
-const SQL_UPGRADING = /runs an older version .* was not applied|before cluster version|finish the upgrade/
 
 /** Returns null if the released binary is unavailable. */
-export async function upgrade(release: Release, options: UpgradeOptions): Promise<UpgradeReport | null> {
-  const entry = await releasedEntry(release)
+export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport | null> {
+  const entry = await releasedEntry()
   if (entry === null) return null
   const settings = { flags: NO_REFUSALS, entry }
-  if (release.engineLevel < TRANSACTIONS_LEVEL)
-    return withCluster(settings, (cluster) =>
-      upgradeNodes(cluster, release, options, (_node, restart) => restart()),
-    )
   return withPostgresCluster(async (cluster) => {
-    const large = options.large && (await LargeUpgrade.start(cluster, options.large))
+    const large = await LargeUpgrade.start(cluster, options.large)
     const report = await withOpenTransactions(cluster, options.clients, (around) =>
-      upgradeNodes(cluster.nodes, release, options, (node, restart) =>
-        large === undefined ? around(node, restart) : large.around(node, () => around(node, restart)),
+      upgradeNodes(cluster.nodes, options, (node, restart) =>
+        large.around(node, () => around(node, restart)),
       ),
     )
-    return { ...report, ...(large && { largeMoments: large.moments }) }
+    return { ...report, largeMoments: large.moments }
   }, settings)
 }
 
 async function upgradeNodes(
   cluster: TestCluster,
-  release: Release,
   options: UpgradeOptions,
   around: AroundRestart,
 ): Promise<UpgradeReport> {
@@ -97,14 +87,14 @@ async function upgradeNodes(
   const data = await writeAll(n1, { prefix: 'before', count: options.writes, valueBytes: VALUE_BYTES })
   const load = await CounterLoad.start(cluster.nodes, options.clients)
   const tables = await SqlLoad.start(cluster.nodes, options.clients)
-  const traffic = new Traffic(cluster, release, options.commands)
+  const traffic = new Traffic(cluster, options.commands)
   const released = n1.entry
   const steps = options.rollsBack ? [n1, n2, n2, n1, n1, n2, n3] : [n1, n2, n3]
   for (const node of steps) {
     const isMixed = node !== n3
     await around(node, async () => {
       await switchBinary(node, node.entry === ENTRY ? released : ENTRY, isMixed)
-      if (!isMixed && release.engineLevel < ENGINE_LEVEL) await waitForClusterVersion(cluster)
+      if (!isMixed) await waitForClusterVersion(cluster)
     })
     load.mark()
     await load.answers(cluster.nodes, ANSWERS)
@@ -114,8 +104,8 @@ async function upgradeNodes(
   await Promise.all([load.stop(), tables.stop()])
   await verify(cluster, load, data)
   await tables.verify(cluster.nodes)
-  const { refused, mixedFeatures } = traffic
-  const from = release.commit
+  const { refused } = traffic
+  const from = LATEST_RELEASE.commit
   return {
     ...options,
     from,
@@ -123,7 +113,6 @@ async function upgradeNodes(
     acknowledged: load.acknowledged,
     sqlAcknowledged: tables.acknowledged,
     refused,
-    mixedFeatures,
   }
 }
 
@@ -156,14 +145,11 @@ async function verify(cluster: TestCluster, load: CounterLoad, data: KeyWriter):
 /** Sends commands of every kind through all nodes, then compares the nodes' data. */
 class Traffic {
   readonly #cluster: TestCluster
-  readonly #release: Release
   readonly #commands: number
   #seed = 1
   refused = 0
-  readonly mixedFeatures: Record<string, string> = {}
 
-  constructor(cluster: TestCluster, release: Release, commands: number) {
-    this.#release = release
+  constructor(cluster: TestCluster, commands: number) {
     this.#cluster = cluster
     this.#commands = commands
   }
@@ -184,9 +170,9 @@ class Traffic {
       connection.close()
       await this.#useHttp(node)
       await this.#useUsers(node)
-      await this.#useTransactions(node, isMixed)
+      await this.#useTransactions(node)
     }
-    await this.#useTableFeatures(isMixed)
+    await this.#useTableFeatures()
     await this.#compare()
   }
 
@@ -209,8 +195,8 @@ class Traffic {
     assert.deepEqual(await rowsOf(node, 'SELECT CURRENT_USER()', { login: 'ann:x' }), [['ann']])
   }
 
-  /** Locks, foreign keys and commits must not reach the log while an older node would have to apply them. */
-  async #useTransactions(node: NodeProcess, isMixed: boolean): Promise<void> {
+  /** Locks, foreign keys and commits work through nodes of both versions. */
+  async #useTransactions(node: NodeProcess): Promise<void> {
     const table = `tree_${this.#seed}`
     const create = `CREATE TABLE ${table} (id INT PRIMARY KEY, up INT REFERENCES ${table} ON DELETE CASCADE)`
     const requests = [
@@ -221,13 +207,12 @@ class Traffic {
     ]
     for (const sql of requests) {
       const { error } = await askSql(node, sql, { dialect: 'postgres' })
-      const isAllowed = !isMixed || this.#release.engineLevel >= TRANSACTIONS_LEVEL
-      assert.equal(error === null, isAllowed, `${sql} at ${node.name}: ${error?.message}`)
+      assert.equal(error, null, `${sql} at ${node.name}: ${error?.message}`)
     }
   }
 
-  /** An upgraded node must refuse each feature until the version is raised, unless all nodes can read its result. */
-  async #useTableFeatures(isMixed: boolean): Promise<void> {
+  /** Every node must be able to read what an upgraded one creates. */
+  async #useTableFeatures(): Promise<void> {
     const { nodes } = this.#cluster
     const node = nodes.findLast(({ entry }) => entry === ENTRY)
     if (node === undefined) return
@@ -235,8 +220,6 @@ class Traffic {
     await runSql(node, `CREATE NAMESPACE ${schema}`)
     for (const [name, feature] of Object.entries({ ...TABLE_FEATURES_17, ...TABLE_FEATURES_18 })) {
       const { error } = await askSql(node, inSchema(schema, feature.create), { dialect: 'postgres' })
-      if (isMixed) this.mixedFeatures[name] = error?.message ?? 'works'
-      if (isMixed && SQL_UPGRADING.test(`${error?.message} ${error?.hint}`)) continue
       assert.equal(error, null, `${name} at ${node.name}: ${JSON.stringify(error)}`)
       await useFeature(node, schema, feature)
       for (const reader of nodes) assert.equal(await readFeature(reader, schema, feature), feature.answer)

@@ -4,8 +4,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LOCK_KINDS } from '../../../engine/locks/lock-request.ts'
 import { must } from '../../../lib/assert.ts'
-import { LAYERS_LEVEL } from '../../../protocol/cluster-versions.ts'
-import { limits } from '../../../protocol/limits.ts'
 import { META_GROUP } from '../../../protocol/shards.ts'
 import { tableRange } from '../../../sql/rows/storage-keys.ts'
 import { extendedTest } from '../../extended.ts'
@@ -93,31 +91,6 @@ for (const shards of [0, 1]) {
       })
     }
   }
-
-  test(`L15: ${where}, the row locks from before an upgrade keep out a later lock of their owner`, (t) => {
-    t.after(lowerLimits({ sqlHolderLocks: 200 }))
-    withLayerCluster({ shards, versions: { n3: LAYERS_LEVEL - 1 } }, (it) => {
-      const { cluster } = it
-      const early = it.connect()
-      assert.equal(early.run('BEGIN; SELECT v FROM t WHERE id = 40 FOR UPDATE'), 'old')
-      assert.deepEqual(ownerLocks(it), [])
-      const old = must(cluster.machines[2], 'machine')
-      old.kill()
-      old.version = LAYERS_LEVEL
-      cluster.startAll()
-      cluster.until('the new version', () => groupOn(it.leader, it.group).state.engineLevel === LAYERS_LEVEL)
-      assert.deepEqual(ownerLocks(it), ['shared'])
-      Object.assign(limits, FEW_LOCKS)
-      const late = it.connect()
-      late.send(`BEGIN; UPDATE t SET v = v || ' late'; SELECT 1; COMMIT`)
-      cluster.pass(500)
-      assert.equal(late.answer, null)
-      assert.equal(early.run("UPDATE t SET v = 'early' WHERE id = 40; COMMIT"), 'UPDATE 1,COMMIT')
-      assert.match(late.wait(), /UPDATE 40.*COMMIT/)
-      it.settle()
-      assert.equal(it.run('SELECT v, count(*) FROM t GROUP BY v ORDER BY v'), 'early late,1;old late,39')
-    })
-  })
 }
 
 test('L12, M13: a long outbox pauses the merge, and the client is answered meanwhile', (t) => {

@@ -1,4 +1,5 @@
 /** Setup of the owner workload: its tables, topic and accounts. Concurrent requests take fewer entries. */
+import { ENGINE_LEVEL } from '../../../engine/level.ts'
 import { askSql } from '../sql-client.ts'
 import { PASSWORD } from '../user-oracle.ts'
 import { type ClientWorld, pickMachine, repeat } from '../workload.ts'
@@ -32,7 +33,7 @@ export function setUp({ shared, random, names, attempts }: OwnerScriptDeps): voi
   let dueMs = 0
   const send = (): void => {
     const machine = pickMachine(shared, random)
-    if (shared.world.nowMs < dueMs || machine?.node?.engine.engineLevel !== shared.params.engineLevel) return
+    if (shared.world.nowMs < dueMs || machine?.node?.engine.engineLevel !== ENGINE_LEVEL) return
     dueMs = shared.world.nowMs + RETRY_MS
     for (const text of left) {
       askSql(machine, text, ({ error }) => {

@@ -1,5 +1,6 @@
 /** Replication workload (D1 to D7): writers and subscribers in two databases, and a client that must get nothing. */
 
+import { ENGINE_LEVEL } from '../../../engine/level.ts'
 import type { Random } from '../../../lib/random.ts'
 import { SeededRandom } from '../../../lib/random.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -49,7 +50,7 @@ export class ReplicationWorkload {
   begin(): void {
     const { shared, params, machines } = this.#simulation
     const { oracle } = this
-    const isReady = ({ node }: Machine): boolean => node?.engine.engineLevel === params.engineLevel
+    const isReady = ({ node }: Machine): boolean => node?.engine.engineLevel === ENGINE_LEVEL
     this.#await('the cluster starts', () => machines.map((machine) => (isReady(machine) ? '' : machine.name)))
     for (const stage of SETUP) {
       for (const [database, text] of stage)

@@ -1,5 +1,6 @@
 /** Trigger workload (F2, F6, F8): clients write through all nodes while triggers and functions are replaced. */
 
+import { ENGINE_LEVEL } from '../../../engine/level.ts'
 import type { Random } from '../../../lib/random.ts'
 import { SeededChoices } from '../../random-choice.ts'
 import type { Machine } from '../machine.ts'
@@ -25,7 +26,7 @@ export class TriggerWorkload {
   begin(random: Random): void {
     const { shared, params, machines } = this.#simulation
     const { oracle } = this
-    const isReady = ({ node }: Machine): boolean => node?.engine.engineLevel === params.engineLevel
+    const isReady = ({ node }: Machine): boolean => node?.engine.engineLevel === ENGINE_LEVEL
     this.#await('the cluster starts', () => machines.map((machine) => (isReady(machine) ? '' : machine.name)))
     const schema = schemaOf(params.shards > 0 ? 'USER' : 'SHARED')
     const text = `DO $setup$ BEGIN ${schema}; EXCEPTION WHEN duplicate_table THEN END $setup$`
