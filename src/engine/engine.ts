@@ -9,12 +9,7 @@ import type { ByteString } from '../lib/bytes.ts'
 import {
   ACCOUNTS_LEVEL,
   BUSY_PERIOD_LEVEL,
-  COLLECTIONS_LEVEL,
-  CREATIONS_LEVEL,
-  LAYERS_LEVEL,
-  POSTGRES_LEVEL,
   REPLICATION_LEVEL,
-  SQL_LEVEL,
   TRANSACTION_IDS_LEVEL,
 } from '../protocol/cluster-versions.ts'
 import type { Command, DecodedCommand } from '../protocol/commands.ts'
@@ -34,12 +29,14 @@ import type { Effects } from './effects/effects.ts'
 import type { Recency } from './eviction/recency.ts'
 import type { UsageView } from './eviction/usage.ts'
 import type { LibraryUsage } from './functions/libraries.ts'
+import { errorAtLevel } from './history/error-texts.ts'
+import { workOf } from './history/limits.ts'
+import { migrate } from './history/migrations.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import { LongRead } from './keyspace/collections/long-read.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
 import type { LayersView } from './layers/layers.ts'
-import { errorAtLevel } from './legacy-errors.ts'
 import { draftOf, ENGINE_LEVEL } from './level.ts'
 import type { LocksView } from './locks/lock-view.ts'
 import type { ReplicationView } from './replication/replication-log.ts'
@@ -54,7 +51,6 @@ import type { Sharding, ShardingView } from './shards/sharding.ts'
 import { distributeState, type NewGroup } from './shards/state-distribution.ts'
 import { CommandAborted, costLimitReply } from './state/abort.ts'
 import type { KeyspaceStats } from './state/keyspace-stats.ts'
-import { workOf } from './state/legacy-limits.ts'
 import type { EngineStore, FetchPlan, RowRange } from './state/store.ts'
 import type { Tables } from './tables/tables.ts'
 import { requireDraft, tooNew } from './too-new.ts'
@@ -220,17 +216,7 @@ export class KvEngine implements Engine {
   raiseLevel(level: number, salt: Buffer = NO_SALT, draft: number = draftOf(level)): void {
     const before = this.engineLevel
     if (level > before) this.#adoptLevel(level, draft)
-    if (before < COLLECTIONS_LEVEL && level >= COLLECTIONS_LEVEL) this.#context.collections.begin(salt)
-    if (before < CREATIONS_LEVEL && level >= CREATIONS_LEVEL)
-      this.#context.presence.creations.begin(this.#revision)
-    if (before < SQL_LEVEL && level >= SQL_LEVEL) this.#context.tables.begin(this.#stampMs)
-    if (before < POSTGRES_LEVEL && level >= POSTGRES_LEVEL) this.#context.tables.assignOids()
-    if (before < LAYERS_LEVEL && level >= LAYERS_LEVEL) this.#context.lockTable.addOwnerLocks()
-    if (before < TRANSACTION_IDS_LEVEL && level >= TRANSACTION_IDS_LEVEL)
-      this.#context.tables.beginTransactionIds()
-    const { newCounterFloor } = this.#context.tables
-    if (before < REPLICATION_LEVEL && level >= REPLICATION_LEVEL && newCounterFloor > 0)
-      this.#context.replication.beginAfterRestore(newCounterFloor)
+    migrate(this.#context, before, level, { revision: this.#revision, stampMs: this.#stampMs, salt })
   }
 
   /**

@@ -19,7 +19,7 @@ import {
 import { addsData, grows, writesRecords } from './commands/growth.ts'
 import type { CommandContext } from './context.ts'
 import { CACHE_FULL, growsKeys, isCacheFull, TRANSACTION_REFUSED } from './eviction/refusal.ts'
-import { errorAtLevel } from './legacy-errors.ts'
+import { errorAtLevel } from './history/error-texts.ts'
 import { checkOwnKeys } from './shards/own-rows.ts'
 import { CommandAborted } from './state/abort.ts'
 

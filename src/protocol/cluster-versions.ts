@@ -53,7 +53,7 @@ export const COST_METER_LEVEL = 10
 export const ATOMIC_SCHEMA_LEVEL = 10
 /** Replicas compute RETURNING and the SELECTs of a transaction, whose errors undo it, and store the results. */
 export const RESULTS_LEVEL = 10
-/** Replicated error texts have their current wording (legacy-errors.ts). */
+/** Replicated error texts have their current wording (error-texts.ts). */
 export const ERROR_TEXTS_LEVEL = 10
 /**
  * - BYLEX ranges compare members as Redis does when their scores differ.

@@ -2,7 +2,7 @@
  * The error table (R16): for each error, whether the operation may have taken effect, whether a retry can help, and how
  * each frontend reports it. Clients retry by RESP prefix, so an error with an unknown outcome never has a prefix that
  * invites a retry (LOADING, READONLY, MASTERDOWN, CLUSTERDOWN, TRYAGAIN, NOREPLICAS). A text that the engine returns is
- * replicated state and changes only with the cluster version (legacy-errors.ts).
+ * replicated state and changes only with the cluster version (engine/history/error-texts.ts).
  */
 
 export interface ErrorRow {

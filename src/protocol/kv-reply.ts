@@ -14,7 +14,6 @@ import { ByteReader } from '../lib/byte-reader.ts'
 import { ByteWriter } from '../lib/byte-writer.ts'
 import { readU64 } from '../lib/bytes.ts'
 import { type ErrorCode, errors } from './errors.ts'
-import { legacyText } from './legacy-errors.ts'
 import { bulkReply, isErrorReply } from './reply.ts'
 
 /** A summary of a hash, set, sorted set, list or stream. Only its own commands return its contents. */
@@ -196,11 +195,18 @@ function decodeCollection(bytes: Buffer): KvCollection {
   return { type: bytes.toString('latin1', 8), members: readU64(bytes, 0) }
 }
 
-/** Each text of the error table, also in the wording of an older cluster version; the longest first. */
-const BEGINNINGS = Object.entries(errors)
-  .flatMap(([code, { resp }]) =>
-    [resp, legacyText(resp)].map((start) => ({ code: code as ErrorCode, start })),
-  )
+/** The wording up to cluster version 9. The retry of a request can still get such a reply from the dedupe table. */
+export const FORMER_TEXTS = {
+  LEASE_GONE: 'ERR the lease has ended, or is not one of this user',
+  IDEMPOTENCY_REUSED: 'ERR this idempotency key came with another request before',
+} as const
+
+/** Each text of the error table, and the former ones; the longest first. */
+const BEGINNINGS = [
+  ...Object.entries(errors).map(([code, { resp }]) => [code, resp] as const),
+  ...Object.entries(FORMER_TEXTS),
+]
+  .map(([code, start]) => ({ code: code as ErrorCode, start }))
   .sort((a, b) => b.start.length - a.start.length)
 
 /** The error code of an error line (without '-'): that of the longest text in the error table that is its prefix. */

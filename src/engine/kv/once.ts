@@ -6,7 +6,7 @@ import { decodeIdempotency, decodeOnce, encodeOnceReply } from '../../protocol/o
 import { errorCodeReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
-import { errorAtLevel } from '../legacy-errors.ts'
+import { errorAtLevel } from '../history/error-texts.ts'
 import { CommandAborted } from '../state/abort.ts'
 
 const REUSED = errorCodeReply('IDEMPOTENCY_REUSED')

@@ -10,9 +10,9 @@ import { FIXES_15_LEVEL, REDIS_7_LEVEL } from '../../protocol/cluster-versions.t
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { NULL_REPLY } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
+import { LegacyScriptLimits } from '../history/script-limits.ts'
 import { newUnpool } from '../state/unpool.ts'
 import { CHUNK } from './compiled.ts'
-import { LegacyScriptLimits } from './legacy-limits.ts'
 
 /**
  * After a miss an attempt goes on until its cost has grown by this factor and this amount. Attempts therefore grow

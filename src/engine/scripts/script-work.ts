@@ -20,7 +20,7 @@ const WORD_BYTES = 128
 const COMMANDS_BYTES = 4 * 1024 * 1024
 
 export class ScriptWork {
-  /** What the scripts of this command have used of the limits in legacy-limits.ts. */
+  /** What the scripts of this command have used of the limits in history/script-limits.ts. */
   steps = 0
   callSteps = 0
   /** How many commands the scripts of this command have run. */

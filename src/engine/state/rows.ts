@@ -3,12 +3,14 @@
  * the changes to the store, each key once. rollBack() leaves no trace, so a command that misses a row can simply run
  * again (R2). This also counts what an entry writes (R20).
  */
+
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
 import { CostLimitExceeded, CostMeter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
+import { LEGACY_ENTRY_BYTES } from '../history/limits.ts'
 import { isHotRow } from '../keyspace/collections/hot-rows.ts'
 import { databaseRange } from '../keyspace/keys.ts'
 import { Overlay } from './overlay.ts'
@@ -38,8 +40,6 @@ const WRITE_WEIGHT = 1.25
 const CHANGE_OVERHEAD = 100
 /** How far the command that fills an entry may exceed limits.entryWriteBytes. */
 const ENTRY_SLACK = 2 * limits.valueBytes
-/** The limit on an entry's writes below COST_METER_LEVEL. It counts values only, also those that were replaced. */
-export const LEGACY_ENTRY_BYTES = 256 * 1024 * 1024
 
 /** Passes records to `put`, which copies each one. It must not fail. */
 export type BulkWrite = (put: (record: RecordBytes) => void) => void

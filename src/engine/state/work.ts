@@ -8,7 +8,7 @@
 import { HASHED_LENGTH_MAX, mapKey } from '../../lib/string-map.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { ReplyWriter } from '../../protocol/reply-writer.ts'
-import { LegacyLimits, type WorkKind } from './legacy-limits.ts'
+import { LegacyLimits, type WorkKind } from '../history/limits.ts'
 
 export const PRICE = {
   /** A command, each of its arguments, and each byte of them. */

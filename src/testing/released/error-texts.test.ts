@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { resolve } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { legacyText, REWORDED } from '../../engine/history/error-texts.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
 import { ERROR_TEXTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { errors } from '../../protocol/errors.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
-import { legacyText, REWORDED } from '../../protocol/legacy-errors.ts'
 import { limits } from '../../protocol/limits.ts'
 import { EngineClient } from '../engine/engine-client.ts'
 import { kvIdempotency, kvPut, tryKv } from '../engine/kv-requests.ts'
@@ -82,7 +82,7 @@ test('R7: an error that a script makes up is never converted', () => {
 test('R7: every reworded text converts, and is still the one in the source', () => {
   const prefixes = [`${errors.TOO_LARGE.resp}: `, `${errors.OVERLOADED.resp}: `, 'SQLERROR 215 {} ["', '"]']
   const source = readSources(resolve(fileURLToPath(new URL('../../..', import.meta.url))))
-    .filter(({ isTest, path }) => !isTest && !path.endsWith('legacy-errors.ts'))
+    .filter(({ isTest, path }) => !isTest && !path.endsWith('history/error-texts.ts'))
     .map(({ text }) => text.replace(/\$\{[^}]*\}/g, '{}'))
     .join('')
   for (const [current, legacy] of REWORDED) {

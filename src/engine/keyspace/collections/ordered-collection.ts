@@ -7,7 +7,7 @@
 
 import { assert } from '../../../lib/assert.ts'
 import { viewOf } from '../../../lib/bytes.ts'
-import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
+import { LEGACY_LIMITS } from '../../history/limits.ts'
 import { PRICE, type Work } from '../../state/work.ts'
 import { CONTENT_AT } from './btree-node.ts'
 import type { CollectionShape } from './collection-ids.ts'

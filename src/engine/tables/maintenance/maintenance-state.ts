@@ -11,7 +11,7 @@ import { limits } from '../../../protocol/limits.ts'
 import { firstOwnNumber, type GroupIdentity, META_GROUP } from '../../../protocol/shards.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { isTemporaryNamespace } from '../../../sql/schema/temporary.ts'
-import { textAtLevel } from '../../legacy-errors.ts'
+import { textAtLevel } from '../../history/error-texts.ts'
 import { ENGINE_LEVEL } from '../../level.ts'
 import { ChangedDirectories } from './changed-directories.ts'
 import {

@@ -3,12 +3,12 @@ import { databaseOf, optionWord, SYNTAX_ERROR } from '../../../protocol/argument
 import { errorCodeReply, errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { LEGACY_ENTRY_BYTES } from '../../history/limits.ts'
 import { giveRowsTo } from '../../keyspace/collections/collection.ts'
 import { decodeHead, hasOrder, membersOf } from '../../keyspace/collections/head.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
 import { notInClusterMode } from '../../shards/own-rows.ts'
 import { CommandAborted } from '../../state/abort.ts'
-import { LEGACY_ENTRY_BYTES } from '../../state/rows.ts'
 import { putCollection, readFullValue } from './full-value.ts'
 
 const FIRST_OPTION = 2

@@ -6,7 +6,7 @@ import { LEASES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
-import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
+import { LEGACY_LIMITS } from '../../history/limits.ts'
 import { CURSOR_END, encodeRandomStart } from './scan.ts'
 
 /** Runs SCAN to completion and returns the keys of each page. */

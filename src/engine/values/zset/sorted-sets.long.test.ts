@@ -13,8 +13,8 @@ import { assertNotifications, assertSameRevision, script } from '../../../testin
 import { extendedTest } from '../../../testing/extended.ts'
 import { patch } from '../../../testing/patch.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
+import { LEGACY_LIMITS } from '../../history/limits.ts'
 import { SortedSet } from '../../keyspace/collections/sorted-set.ts'
-import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 
 /** Alternating scores and members. */
 function pairs(from: number, count: number): TestArgument[] {

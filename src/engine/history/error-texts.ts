@@ -1,18 +1,21 @@
 /**
  * The wording of replicated error texts up to cluster version 9. A reply is kept in the dedupe table and a script can
  * store it, so entries applied at those versions must produce exactly these bytes (R7). The source has the current
- * texts where they are used, and engine/legacy-errors.ts converts them.
+ * texts where they are used, and this file converts them.
  */
-import { errors } from './errors.ts'
-import { limits } from './limits.ts'
+import { ERROR_TEXTS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { errors } from '../../protocol/errors.ts'
+import { FORMER_TEXTS } from '../../protocol/kv-reply.ts'
+import { limits } from '../../protocol/limits.ts'
+import { errorReply, isErrorReply } from '../../protocol/reply.ts'
 
 const TOO_LARGE = `${errors.TOO_LARGE.resp}: `
 const OVERLOADED = `${errors.OVERLOADED.resp}: `
 
 /** Pairs of the current text and the old one. `{}` is a variable part; both texts have them in the same order. */
 export const REWORDED: readonly (readonly [current: string, legacy: string])[] = [
-  [errors.LEASE_GONE.resp, 'ERR the lease has ended, or is not one of this user'],
-  [errors.IDEMPOTENCY_REUSED.resp, 'ERR this idempotency key came with another request before'],
+  [errors.LEASE_GONE.resp, FORMER_TEXTS.LEASE_GONE],
+  [errors.IDEMPOTENCY_REUSED.resp, FORMER_TEXTS.IDEMPOTENCY_REUSED],
   [
     `${OVERLOADED}too many large replies are waiting for delivery; retry shortly`,
     `${OVERLOADED}its reply cannot be kept until it is surely told`,
@@ -79,4 +82,16 @@ export function legacyText(text: string): string {
     if (values !== undefined) return legacy.replaceAll('{}', () => values.shift() ?? '')
   }
   return text
+}
+
+export function textAtLevel(level: number, text: string): string {
+  return level >= ERROR_TEXTS_LEVEL ? text : legacyText(text)
+}
+
+/** Any other reply is returned as it is. Never pass the result of a script, which can return any text as an error. */
+export function errorAtLevel(level: number, reply: Buffer): Buffer {
+  if (level >= ERROR_TEXTS_LEVEL || !isErrorReply(reply)) return reply
+  const text = reply.toString('utf8', 1, reply.length - 2)
+  const legacy = legacyText(text)
+  return legacy === text ? reply : errorReply(legacy)
 }

@@ -3,7 +3,7 @@
  * of its log, must refuse exactly what those versions refused, so neither the numbers nor the texts may change.
  */
 import { errorCodeReply } from '../../protocol/reply.ts'
-import { CommandAborted } from './abort.ts'
+import { CommandAborted } from '../state/abort.ts'
 
 export const LEGACY_LIMITS = {
   /** Rows that a command reads or changes; the same for a transaction or script. */
@@ -16,6 +16,9 @@ export const LEGACY_LIMITS = {
   /** Members that a command holds at once. */
   gatheredMembers: 262_144,
 } as const
+
+/** The limit on an entry's writes. It counts values only, also those that were replaced. */
+export const LEGACY_ENTRY_BYTES = 256 * 1024 * 1024
 
 const ADVICE = 'nothing was changed: take smaller steps, or go through it with SCAN, HSCAN or SSCAN'
 
