@@ -244,7 +244,7 @@ export const TRAINED_INDEXES_LEVEL = 18
 
 /**
  * The minimum cluster version, which is that of the previous release. A binary that supports less is refused at the
- * handshake, and a group serves nothing until it has applied this version. So only what reads old data meets a lower one.
+ * handshake, and a group serves nothing until it has applied this version. Only old data has a lower one.
  */
 export const MINIMUM_LEVEL = 18
 

@@ -99,7 +99,7 @@ export class RaftGroup implements Group {
   /** Both are null until start(). */
   #supervisor: Supervisor | null = null
   #dispatcher: Dispatcher | null = null
-  /** Commands go to the dispatcher. Until then they wait: for start(), and in the meta group for the minimum version. */
+  /** While it is false, commands wait: for start(), and in the meta group for the minimum cluster version (R7). */
   #isServing = false
   #isStopped = false
   #checkReplay: (() => void) | null = null

@@ -33,7 +33,7 @@ const CLOSED_MS = 3_000
 /** For how long a database then counts as reopened. */
 const REOPENED_MS = 10_000
 
-/** A node of an earlier release sends no statements. */
+/** Only the answer to a `list` has contents. */
 type NodeAnswer = Partial<BackendListing>
 
 type BackendMessage =

@@ -102,7 +102,7 @@ export interface TransportHandlers {
    * After the transport refused someone: why, for the log (wrong secret, other cluster, old incarnation…).
    */
   onRefused(remote: string, reason: string): void
-  /** The node at a dialled address was refused, or has refused this one. Unless the link was up, it is not authenticated. */
+  /** A dialled node was refused, or has refused this one. Unless the link was up, it is not authenticated. */
   onDialRefused?(reason: string, byPeer: boolean): void
 }
 

@@ -79,7 +79,7 @@ export class Membership {
       : null
   }
 
-  /** The handshake has refused a node that this one dialled. One with an old binary would otherwise just seem absent. */
+  /** The handshake has refused a dialled node. One with an old binary would otherwise just seem absent. */
   onPeerRefused(reason: string): void {
     for (const operation of this.#operations) {
       const { request } = operation
