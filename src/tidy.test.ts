@@ -115,7 +115,7 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
   ['locks', 'statistics'],
   ['host.ts', 'waits.ts'],
   ['scans'],
-  ['transactions', 'shards'],
+  ['transaction/state', 'shards'],
   ['session'],
   ['call.ts', 'gateway-times.ts'],
   ['authorization.ts', 'execute-as.ts', 'file-placeholders.ts'],
@@ -123,11 +123,14 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
   ['plan-cache.ts', 'system'],
   ['catalogs'],
   ['gateway-context.ts', 'results'],
-  ['backfill', 'replication', 'sequences', 'table-copies'],
+  ['backfill', 'replication', 'sequences'],
   ['vectors'],
-  ['reads', 'write-sets', 'live'],
-  ['routing'],
-  ['writes'],
+  ['reads', 'transaction', 'live'],
+  ['home'],
+  ['write'],
+  ['long-values'],
+  ['explain.ts'],
+  ['execute.ts'],
   ['schema'],
   [
     'accounts',
@@ -221,7 +224,7 @@ describe('layers', () => {
   })
 
   test('imports between the parts of query/ only point down', () => {
-    const partOf = (path: string): string => path.split('/')[2] ?? ''
+    const partOf = (path: string): string => /^src\/query\/(transaction\/state|[^/]+)/.exec(path)?.[1] ?? ''
     const heightOf = (path: string): number => QUERY_LAYERS.findIndex((parts) => parts.includes(partOf(path)))
     const files = program.filter(({ path }) => layerOf(path) === 'query')
     none(files.filter(({ path }) => heightOf(path) < 0).map(({ path }) => `${path} is not in QUERY_LAYERS`))

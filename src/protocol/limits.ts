@@ -31,13 +31,13 @@ export const limits = {
   sqlDefinitionBytes: 1 * MiB,
   /** Parameters in one SQL request. */
   sqlParameters: 65_535,
-  /** Rows that one statement or transaction of the `postgres` dialect can change in one command. */
+  /** Rows that one statement or transaction can change in one command. A larger one commits through a layer. */
   sqlCommitRows: 20_000, // O16
-  /** Rows that one statement or transaction may change in the `classic` dialect, and rows of one batch. */
+  /** Rows of a short write, which needs no locks, and of one batch of `wide_statements`. */
   sqlChangedRows: 5_000,
   /** Total size of the rows that one SQL statement or transaction may change, including keys. */
   sqlChangedBytes: 16 * MiB,
-  /** Memory of a transaction's changes above which they move to a temporary file, in the `postgres` dialect. */
+  /** Memory of a transaction's changes above which they move to a temporary file. */
   sqlWriteSetBytes: 8 * MiB, // L1
   /** Memory of one query. Sorts, groupings and joins spill to disk to stay within it. */
   queryBytes: 64 * MiB,
@@ -305,8 +305,6 @@ export const limits = {
   sqlUserTransactionsBytes: 32 * MiB,
   /** Savepoints of one transaction that have not been released. */
   sqlSavepoints: 10_000,
-  /** Rows of a table that a large transaction copies without `LOCK TABLE`, before cluster version 18. */
-  sqlCopiedRows: 100_000, // P23
   /** Tokens of one row in all GIN indexes of its table. Every 32 bytes of an indexed value count as one more. */
   sqlRowTokens: 100_000, // F19
   /** GIN tokens of the old and new rows of one SQL statement or transaction, unless it becomes a large transaction. */

@@ -28,7 +28,7 @@ import type { RunControl } from './runtime/run-control.ts'
 import type { SqlReads } from './scans/reads.ts'
 import type { SharedSnapshot } from './scans/shared-snapshot.ts'
 import type { SessionState } from './session/session-state.ts'
-import type { Transaction } from './transactions/transaction.ts'
+import type { Transaction } from './transaction/state/transaction.ts'
 
 /** A statement being executed, with the schema that it was planned against. */
 export interface StatementCall {
@@ -77,8 +77,8 @@ export interface PlanHints {
   checksSchema: boolean
   /** F2: how often the rules epoch has moved on from the statement's write plan. */
   outdatedPlans: number
-  /** Q21: the route of an expensive write. It becomes 'apply' once a query write is ruled out. */
-  expensiveWrite: 'query' | 'apply' | null
+  /** Set once the command of a single write has given way to operators. It may have found too many rows to lock. */
+  givenWay: { readonly locksTable: boolean } | null
   /** P22: a scan has shown that a lower limit of a column changes values, so its table must be rewritten after all. */
   mustRewrite: boolean
   /** F22: those of the current statement. */
@@ -91,7 +91,7 @@ export function noHints(): PlanHints {
     hasRecentSchema: false,
     checksSchema: false,
     outdatedPlans: 0,
-    expensiveWrite: null,
+    givenWay: null,
     mustRewrite: false,
     longConstants: undefined,
     knownCasts: undefined,

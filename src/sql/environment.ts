@@ -125,8 +125,3 @@ export function requestEnvironment(
   const searchPath = namespace === 'default' ? POSTGRES.searchPath : [namespace]
   return { ...POSTGRES, clusterVersion, database, searchPath }
 }
-
-/** `classic` promises an error for a write that exceeds the limits of one command (Q8). */
-export function hasLargeTransactions({ dialect }: SqlEnvironment): boolean {
-  return dialect === 'postgres'
-}

@@ -51,7 +51,6 @@ const DISK_FULL = errorCodeReply('DISK_FULL')
 
 export function commitTransaction(context: CommandContext, [header, ...sections]: readonly Buffer[]): Buffer {
   const head = decodeHeader(header as Buffer)
-  // The gateway enforces the lower limit of `classic`, whose triggers may write in the other dialect.
   const budget = new WriteBudget(rowLimitOf({ dialect: 'postgres', clusterVersion: context.engineLevel }))
   const tables = new WritePlanTables(context, head, budget)
   const statement = new ApplyStatementContext(context, head, budget)

@@ -226,10 +226,8 @@ export class PrivateContext implements WriteContext {
     return old !== null && isAddedSince(old, index)
   }
 
-  /** A row that was staged looks like a committed one. */
   mayAwaitCheck(table: TableDefinition, { bytes }: ReturnedRow): boolean {
-    const mayBeNew = seqOf(bytes) >= PROVISIONAL_SEQ || this.#writeSet.isPrivate(table.id)
-    return mayBeNew && this.#isOuterTarget?.(table) === true
+    return seqOf(bytes) >= PROVISIONAL_SEQ && this.#isOuterTarget?.(table) === true
   }
 
   boundRange(from: ByteString, to: ByteString, most: number): ByteString {

@@ -7,7 +7,6 @@
 import { assert } from '../../lib/assert.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, copyRange, readU32, readU64, writeByteString } from '../../lib/bytes.ts'
-import type { MapEntry } from '../../lib/persistent-map.ts'
 import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -29,7 +28,6 @@ import { CommandAborted } from '../state/abort.ts'
 import type { BulkWrite } from '../state/rows.ts'
 import type { RecordBytes } from '../state/store.ts'
 import { COST } from './budget.ts'
-import type { WrittenRecord } from './write-set.ts'
 
 /** A command ends with the record that reaches one of these sizes, so that it delays other commands only briefly. */
 const [COMMAND_RECORDS, COMMAND_BYTES] = [2_500, 512 * 1024]
@@ -110,22 +108,6 @@ export class StageWriter {
     this.#writer = new ByteWriter()
     this.#count = 0
   }
-}
-
-/** Yields the commands for a part of a write set. */
-export function* encodeStages(
-  table: number,
-  records: Iterable<MapEntry<WrittenRecord>>,
-): Generator<Buffer[], undefined> {
-  const writer = new StageWriter(table)
-  for (const { key, value } of records) {
-    const { bytes, replacedSeq } = value
-    const kind = key.charCodeAt(SHARED_START - 1)
-    if (kind !== kinds.index && (kind !== kinds.row || (bytes === null && replacedSeq === 0))) continue
-    writer.add(kind, key.slice(SHARED_START), bytes, replacedSeq)
-    yield* writer.take()
-  }
-  yield* writer.finish()
 }
 
 export function stageRecords(context: CommandContext, args: readonly Buffer[]): Buffer {

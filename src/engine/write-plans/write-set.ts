@@ -61,7 +61,7 @@ export interface SpilledRecords {
 }
 
 export interface TableWrites {
-  /** Those in memory, which take precedence. A private table has no others. */
+  /** Those in memory, which take precedence. */
   readonly records: PersistentMap<WrittenRecord>
   readonly spilled: SpilledRecords | null
   /** The change of the table's row count. */
@@ -80,8 +80,8 @@ export interface TableWrites {
   readonly heldBytes: number
   /** Whether a row that other rows may reference was ever updated or deleted. */
   readonly hasReplaced: boolean
-  /** P23: how often the records of a private table were moved to the store; null if the table is not private. */
-  readonly stagings: number | null
+  /** The table has an id that only this transaction knows, and its commit stages the records. */
+  readonly isPrivate: boolean
 }
 
 export type WriteMeasure = 'changedRows' | 'changedBytes' | 'changedTokens' | 'commitShare' | 'heldBytes'
@@ -98,7 +98,7 @@ export const NO_WRITES: TableWrites = {
   commitCost: 0,
   heldBytes: 0,
   hasReplaced: false,
-  stagings: null,
+  isPrivate: false,
 }
 /** Most index entries share these two records, and thus take only the memory of a tree node and a key. */
 const ADDED_ENTRY: WrittenRecord = { bytes: NO_VALUE, replacedSeq: 0 }
@@ -127,7 +127,7 @@ export class WriteSet {
   /** P23: a write set of private tables whose rows are all staged. `rowCounts` is by table id. */
   static ofPrivateTables(rowCounts: readonly (readonly [number, number])[]): WriteSet {
     return new WriteSet(
-      new Map(rowCounts.map(([id, addedRows]) => [id, { ...NO_WRITES, addedRows, stagings: 0 }])),
+      new Map(rowCounts.map(([id, addedRows]) => [id, { ...NO_WRITES, addedRows, isPrivate: true }])),
       0,
       0,
     )
@@ -159,12 +159,12 @@ export class WriteSet {
   }
 
   isPrivate(table: number): boolean {
-    return this.writesOf(table).stagings !== null
+    return this.writesOf(table).isPrivate
   }
 
   /** Those of the tables that are not private. */
   get publicWrites(): TableWrites[] {
-    return [...this.#tables.values()].filter(({ stagings }) => stagings === null)
+    return [...this.#tables.values()].filter(({ isPrivate }) => !isPrivate)
   }
 
   get privateIds(): number[] {
@@ -174,8 +174,7 @@ export class WriteSet {
   /** With `isPrivate`, it counts only the private tables, or only the others. */
   total(measure: WriteMeasure, isPrivate?: boolean): number {
     let sum = 0
-    for (const writes of this.#tables.values())
-      if (isPrivate !== (writes.stagings === null)) sum += writes[measure]
+    for (const writes of this.#tables.values()) if (isPrivate !== !writes.isPrivate) sum += writes[measure]
     return sum
   }
 

@@ -76,7 +76,7 @@ test('COPY reads the names that it writes for reg types', async (t) => {
 })
 
 test('O16: a COPY of many values adds them to a table with rows in place', async (t) => {
-  t.after(lowerLimits({ sqlCopiedRows: 0, sqlTokens: 1_000 }))
+  t.after(lowerLimits({ sqlTokens: 1_000 }))
   const client = await withTable(t, 'CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (0)')
   assert.equal(
     await exchange(client, query('COPY t FROM STDIN'), lines(MANY), COPY_DONE),

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { answerText } from '../../testing/postgres/wire-client.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
-import { SqlDispatcher } from '../writes/dispatcher.ts'
+import { SqlDispatcher } from '../execute.ts'
 
 const CREATE_USER = "CREATE USER ann WITH PASSWORD 'long enough secret'"
 

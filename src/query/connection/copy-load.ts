@@ -1,9 +1,10 @@
 /**
- * CopyLoad: writes the rows of a COPY FROM. Input that fits into one write (Q8) is one INSERT. Larger input is appended
- * to a private table (P23), written in batches (L2), or committed in batches if the session asks for that. No lock is
- * taken before it is known which applies, because two loads that both held a shared lock on the table would deadlock.
+ * CopyLoad: writes the rows of a COPY FROM. Short input is one INSERT. Longer input is loaded into an empty table,
+ * written in batches, or committed in batches if the session asks for that. No lock is taken before it is known which
+ * applies, because two large statements that both held a shared lock on the table would deadlock.
  */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import { type CompiledInsert, compiledTemplate } from '../../engine/write-plans/compiled.ts'
 import { NewRow } from '../../engine/write-plans/new-row.ts'
 import { must } from '../../lib/assert.ts'
@@ -20,34 +21,31 @@ import { maskOf } from '../../sql/privileges/securable.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isSameType } from '../../sql/types/compatibility.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import { planCopy } from '../../sql/write-plan/plan-insert.ts'
 import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import { authorizeNamedUse } from '../authorization.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
+import { enterHome } from '../home/enter-home.ts'
 import { checkPolicies, refuseUnderPolicies } from '../privileges/row-security.ts'
 import { type Routine, RoutineError, type RoutineRun } from '../routines/routine-run.ts'
-import { enterHome } from '../routing/enter-home.ts'
-import { chooseRoute, type RoutingState } from '../routing/route.ts'
 import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { Restart, thrownError } from '../runtime/outcome.ts'
 import { reportOfWrite } from '../runtime/reports.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
+import { fitsInBatches, mayBeLarge } from '../transaction/obstacles.ts'
+import { inTransaction } from '../transaction/scope.ts'
+import { TableAppender } from '../transaction/table-appender.ts'
+import { type TransactionWork, workOf } from '../transaction/work.ts'
 import { releaseLocks, succeed } from '../waits.ts'
-import { inTransaction } from '../write-sets/in-transaction.ts'
-import { allowsLayers, isCopyCheap } from '../write-sets/private-tables.ts'
-import { isSizeError } from '../write-sets/size-errors.ts'
-import { TableAppender } from '../write-sets/table-appender.ts'
-import { type TransactionWork, workOf } from '../write-sets/work.ts'
-import { CommittedBatches } from '../writes/committed-batches.ts'
-import { beginLargeCopy } from '../writes/large-copy.ts'
-import { endLargeWrite } from '../writes/large-write.ts'
-import { runWritePlanLocally } from '../writes/local-write.ts'
-import type { LargeMode } from '../writes/transaction-writer.ts'
-import { PlannedWrite, runWithTriggers, type TriggeredPlan } from '../writes/triggers/planned-write.ts'
-import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
+import { CommittedBatches } from '../write/batches.ts'
+import { beginLoad, continuesLoad, mayBeginLoad } from '../write/load.ts'
+import { runWritePlanLocally } from '../write/local-write.ts'
+import { runOnTables } from '../write/statement-runs.ts'
+import { PlannedWrite, runWithTriggers, type TriggeredPlan } from '../write/triggers/planned-write.ts'
+import { triggerWaiter } from '../write/triggers/trigger-waiter.ts'
+import { escalate } from '../write/writer.ts'
 import type { ConnectionStatement } from './connection-state.ts'
 import type { CopyBatch, CopyInput, CopyTarget } from './copy-input.ts'
 
@@ -61,10 +59,9 @@ export interface LoadedTable extends CopyTarget {
   readonly written: QualifiedName
   readonly isTemporary: boolean
   readonly columns: readonly ColumnDefinition[]
-  /** As of the lookup of the table. */
-  readonly routing: RoutingState
-  /** For input that is one INSERT. */
-  readonly rowLimit: RowLimitName
+  readonly commitsBatches: boolean
+  /** The most rows that are read before the first is written. */
+  readonly bufferedRows: number
 }
 
 type LoadStep<Result = void> = (call: StatementCall, table: TableDefinition) => Pauses<Result>
@@ -92,17 +89,16 @@ export class CopyLoad {
     this.#statement = statement
     this.#target = target
     this.#input = input
-    this.#committed =
-      chooseRoute({ kind: 'copy' }, target.routing) === 'batched insert' ? new CommittedBatches() : null
+    this.#committed = target.commitsBatches ? new CommittedBatches() : null
   }
 
   /** Returns the number of rows that were stored. Throws RoutineError. */
   *load(): Routine<number> {
     try {
-      const excess = (yield* this.#readFirstBatches()) ?? (yield* this.#insertAtOnce())
-      if (excess !== null && this.#committed === null) yield* this.#append(excess)
-      else if (excess !== null)
+      const excess = yield* this.#readFirstBatches()
+      if (excess !== null && this.#committed !== null)
         yield* this.#eachBatch((batch) => this.#perform(this.#commit(batch.rows), batch.lines))
+      else if (excess !== null || !(yield* this.#insertAtOnce())) yield* this.#writeLarge(excess)
       return this.#committed?.rows ?? this.#count ?? this.#input.rows
     } catch (thrown) {
       throw this.#withCommittedRows(this.#run.errorOf(thrown))
@@ -115,60 +111,64 @@ export class CopyLoad {
   *#readFirstBatches(): Routine<SqlFailure | null> {
     const exceeded = (limit: number, unit: string, name: string): SqlFailure =>
       new SqlFailure('COPY_TOO_LARGE', [`${limit}`, unit, name])
-    const { rowLimit, columns } = this.#target
+    const { bufferedRows, columns } = this.#target
     for (let rows = 0, bytes = 0; ;) {
       const batch = yield* this.#input.next()
       if (batch === null) return null
       this.#buffered.push(batch)
       rows += batch.rows.length
       bytes += batch.inputBytes
-      if (rows > limits[rowLimit]) return exceeded(limits[rowLimit], 'rows', rowLimit)
+      if (rows > bufferedRows) return exceeded(bufferedRows, 'rows', 'sqlCommitRows')
       if (bytes > INPUT_BYTES) return exceeded(INPUT_BYTES, 'bytes', 'twice sqlChangedBytes')
-      const hasRoom = rowLimit === 'sqlCommitRows' && this.#input.heldBytes <= BUFFERED_BYTES
+      const hasRoom = bufferedRows > limits.sqlChangedRows && this.#input.heldBytes <= BUFFERED_BYTES
       if (rows * columns.length > limits.sqlTokens && !hasRoom)
         return exceeded(limits.sqlTokens, 'values', 'sqlTokens')
     }
   }
 
-  /** Returns the error of a write that has turned out to be too large, and has left no change and no lock. */
-  *#insertAtOnce(): Routine<SqlFailure | null> {
+  /** Returns false if the write has turned out to be too long, and has left no change and no lock. */
+  *#insertAtOnce(): Routine<boolean> {
     const rows = this.#buffered.flatMap((batch) => batch.rows)
     const lines = this.#buffered.flatMap((batch) => batch.lines)
     if (this.#committed !== null) {
       yield* this.#perform(this.#commit(rows), lines)
-      return null
+      return true
     }
     return yield* this.#perform((call, table) => this.#insert(call, table, rows), lines)
   }
 
-  *#insert(call: StatementCall, table: TableDefinition, rows: readonly Value[][]): Pauses<SqlFailure | null> {
-    const plan = this.#planOf(call, table, rows)
+  *#insert(call: StatementCall, table: TableDefinition, rows: readonly Value[][]): Pauses<boolean> {
     const hasTriggers = insertRunsCode(table)
-    if (!hasTriggers && rows.length === 0) return null
-    const isBounded = allowsLayers(call) && table.kind !== 'stream'
+    if (!hasTriggers && rows.length === 0) return true
+    if (!hasTriggers && rows.length > limits.sqlChangedRows) return false
+    const plan = this.#planOf(call, table, rows)
     const deps = this.#workOf(call)
     const holder = holderOf(deps.host, call.session)
     const { lastCommand } = holder
     try {
       if (hasTriggers)
         this.#count = yield* inTransaction(deps, call, table, (own) => runWithTriggers(own, plan))
-      else yield* inTransaction(deps, call, table, (own) => runWritePlanLocally(own, plan, false, isBounded))
-      return null
+      else yield* inTransaction(deps, call, table, (own) => runWritePlanLocally(own, plan, false))
+      return true
     } catch (thrown) {
       const error = thrownError(thrown)
-      if (error?.kind !== 'sql' || !isSizeError(error) || call.executor.restartRoutines() !== null)
+      if (
+        !error ||
+        !fitsInBatches(error, mayBeLarge(call, table)) ||
+        call.executor.restartRoutines() !== null
+      )
         throw thrown
       yield* releaseLocks(holder, lastCommand)
-      return error.failure
+      return false
     }
   }
 
-  *#append(excess: SqlFailure): Routine {
-    const mode = yield* this.#perform((call, table) => beginLargeCopy(this.#workOf(call), table, excess))
+  /** `excess` is the limit of one commit that the input exceeds, if it does. */
+  *#writeLarge(excess: SqlFailure | null): Routine {
+    if (yield* this.#perform((call, table) => beginLarge(this.#workOf(call), table, excess)))
+      return yield* this.#eachBatch(({ rows, lines }) => this.#perform(this.#stage(rows), lines))
     const { call } = this.#workOf(this.#run.executor.callOf(this.#statement))
-    if (mode !== 'append') return yield* this.#writeInBatches(call, this.#tableOf(call), mode)
-    yield* this.#eachBatch(({ rows, lines }) => this.#perform(this.#stage(rows), lines))
-    yield* this.#perform((call) => endLargeWrite(this.#workOf(call)))
+    yield* this.#writeInBatches(call, this.#tableOf(call), excess !== null)
   }
 
   #stage(rows: readonly Value[][]): LoadStep<unknown> {
@@ -182,9 +182,10 @@ export class CopyLoad {
   }
 
   /** F7: all batches are one statement to the triggers. */
-  *#writeInBatches(call: TransactionCall, table: TableDefinition, mode: LargeMode): Routine {
+  *#writeInBatches(call: TransactionCall, table: TableDefinition, locksTable: boolean): Routine {
     const waiter = yield* triggerWaiter(call)
-    const write = new PlannedWrite(call, waiter, table, this.#planOf(call, table, []).template, mode)
+    const write = new PlannedWrite(call, waiter, table, this.#planOf(call, table, []).template)
+    write.beginLarge(locksTable)
     let lines: readonly number[] = []
     try {
       yield* write.begin()
@@ -293,11 +294,28 @@ export class CopyLoad {
   }
 }
 
-/** O17: appending is faster than a large commit if there is nothing to copy, as in a restore. Batches stay small. */
-export function copyRowLimit(call: StatementCall, table: TableDefinition): RowLimitName {
-  const { transaction, environment } = call
-  if (transaction === null) return 'sqlChangedRows'
-  return isCopyCheap(workOf({ ...call, transaction }), table) ? 'sqlChangedRows' : rowLimitOf(environment)
+/** Takes the locks while the statement can still be planned again. Returns true if the rows are to be appended. */
+function* beginLarge(
+  run: TransactionWork,
+  table: TableDefinition,
+  excess: SqlFailure | null,
+): Pauses<boolean> {
+  const { call } = run
+  if (excess !== null && !mayBeLarge(call, table)) throw new StatementFailure(excess)
+  call.transaction.mayUseLayer ||= mayBeLarge(call)
+  if (continuesLoad(run, table) || (yield* beginLoad(run, table))) return true
+  if (excess !== null) yield* escalate(call, table, 'insert')
+  yield* runOnTables(call, 0, (tables) => tables.open(table.id, table.version).lockTable())
+  return false
+}
+
+/** Up to the size of a commit, the rows are locked one by one. A load and committed batches need not know that. */
+export function bufferedRowsOf(call: StatementCall, table: TableDefinition): number {
+  const { transaction } = call
+  if (transaction === null) return limits.sqlChangedRows
+  const run = workOf({ ...call, transaction })
+  if (continuesLoad(run, table)) return 0
+  return mayBeginLoad(run, table) ? limits.sqlChangedRows : limits.sqlCommitRows
 }
 
 /** Throws SqlFailure. */

@@ -14,11 +14,10 @@ import { authorizeNamedUse } from '../authorization.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { writeOf } from '../effect.ts'
 import type { Routine, RoutineRun } from '../routines/routine-run.ts'
-import { routingStateOf } from '../routing/route.ts'
 import { type ActionCall, type ActionResult, asRoutine } from './action-call.ts'
 import { type ConnectionStatement, innerStatement } from './connection-state.ts'
 import { CopyInput, type CopySource } from './copy-input.ts'
-import { CopyLoad, copyRowLimit, type LoadedTable, refuseCopyUnderPolicies } from './copy-load.ts'
+import { bufferedRowsOf, CopyLoad, type LoadedTable, refuseCopyUnderPolicies } from './copy-load.ts'
 
 export function* performCopy(action: CopyAction, call: ActionCall): Pauses<ActionResult> {
   if (action.kind === 'copy from') {
@@ -75,15 +74,14 @@ function targetOf(run: RoutineRun, action: CopyAction, statement: ConnectionStat
       throw new SqlFailure('COPY_COLUMN', [`column "${generated.name}" is a generated column`])
     const columns =
       named.length > 0 ? named : liveColumns(table).filter((column) => column.generated === undefined)
-    const rowLimit = action.kind === 'copy from' ? copyRowLimit(call, table) : 'sqlChangedRows'
     return {
       name: table.name,
       oid: table.oid ?? 0,
       isTemporary: isTemporaryObject(table),
       columns,
       written,
-      routing: routingStateOf(call),
-      rowLimit,
+      commitsBatches: call.transaction === null,
+      bufferedRows: action.kind === 'copy from' ? bufferedRowsOf(call, table) : 0,
     }
   })
 }

@@ -24,7 +24,7 @@ import { outcomeOfThrown, refusal } from '../runtime/outcome.ts'
 import { reportOfWrite } from '../runtime/reports.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import { type ColumnSpec, columnsOf } from '../system/small-answer.ts'
-import { Transaction } from '../transactions/transaction.ts'
+import { Transaction } from '../transaction/state/transaction.ts'
 import { readBarrier, succeed } from '../waits.ts'
 import { type ConnectionState, innerStatement, type OpenRun } from './connection-state.ts'
 

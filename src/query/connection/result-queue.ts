@@ -3,7 +3,7 @@
 import type { DescribedColumn, RunOutput } from '../../api/sql-connection.ts'
 import type { Task } from '../../lib/scheduler.ts'
 import type { StatementExecutor } from '../statements/executor.ts'
-import { TransactionFile } from '../transactions/transaction-file.ts'
+import { TransactionFile } from '../transaction/state/transaction-file.ts'
 import type { ConnectionState } from './connection-state.ts'
 import { holdResults } from './held-results.ts'
 import { ResultBuffer } from './result-buffer.ts'

@@ -11,7 +11,7 @@ import type { SpilledBlock } from '../../sql/executor/spill/spill-space.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { drive } from '../runtime/driver.ts'
-import type { TransactionFile } from '../transactions/transaction-file.ts'
+import type { TransactionFile } from '../transaction/state/transaction-file.ts'
 
 /** A block ends with the row that fills it. */
 const BLOCK_BYTES = 60 * 1024

@@ -11,7 +11,6 @@ import { HOLDER_HEADROOM } from '../../engine/locks/lock-limits.ts'
 import { keyspaceLock, LOCK_KINDS, type LockRequest, tableLock } from '../../engine/locks/lock-request.ts'
 import { CLAIM_BYTES } from '../../engine/locks/lock-store.ts'
 import type { HolderRecord } from '../../engine/locks/lock-view.ts'
-import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -41,18 +40,11 @@ export class LockEscalation {
   /** The table locks or the overdraft that the last request lost to a deadlock. Locking this list retries it. */
   contested: readonly LockRequest[] = []
   readonly #holder: EscalatingHolder
-  /** The names of the table locks that no statement has asked for. Some may have been released. */
-  readonly #taken = new Set<ByteString>()
   #hasEscalated = false
   #wanted: readonly LockRequest[] = []
 
   constructor(holder: EscalatingHolder) {
     this.#holder = holder
-  }
-
-  /** O17: unlike LOCK TABLE, such a lock is no permission to copy the table. */
-  hasTaken({ name }: LockRequest): boolean {
-    return this.#taken.has(name)
   }
 
   /** Whether it is a row lock that an escalation has made unnecessary. */
@@ -79,7 +71,6 @@ export class LockEscalation {
 
   /** The holder has no locks left. */
   reset(): void {
-    if (this.#hasEscalated) this.#taken.clear()
     this.#hasEscalated = false
   }
 
@@ -93,8 +84,6 @@ export class LockEscalation {
   ): Locking {
     const isRetry = requests === this.contested
     if (this.contested.length > 0) this.contested = []
-    if (this.#hasEscalated)
-      for (const { name, mode } of requests) if (mode === 'exclusive') this.#taken.delete(name)
     const tables = isRetry || requests === this.#wanted ? requests : this.#choose(actor, record, requests)
     if (tables.length === 0) return yield* take(requests)
     if (mayWait && this.#invitesDeadlock(record, tables) && control.statement.mayYieldLocks?.()) {
@@ -102,7 +91,6 @@ export class LockEscalation {
       return sqlError(new SqlFailure('DEADLOCK', ['The statement needs a table that others are writing.']))
     }
     this.#hasEscalated = true
-    for (const lock of tables) if (!this.#holder.holds(lock)) this.#taken.add(lock.name)
     const error = yield* take(tables)
     if (isDeadlock(error)) this.contested = tables
     return error ?? (yield* take(requests.filter((request) => !this.#holder.holds(request))))

@@ -29,7 +29,7 @@ import type { QueryMemory, SqlMemoryPool } from '../runtime/query-memory.ts'
 import type { WaitingQuery } from '../runtime/query-requests.ts'
 import { QuerySpillSpace, type TemporaryFiles } from '../runtime/temporary-files.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
-import { withoutProvisionalSeq } from '../transactions/provisional-seq.ts'
+import { withoutProvisionalSeq } from '../transaction/state/provisional-seq.ts'
 
 /** Compiled when a cached plan first needs one. */
 const pipelineOf = cached((query: TableQuery) => new QueryPipeline(query))

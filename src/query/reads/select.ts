@@ -24,7 +24,7 @@ import { isAdministrator } from '../privileges/holders.ts'
 import { Restart } from '../runtime/outcome.ts'
 import { idSnapshotOf } from '../scans/id-snapshot.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
-import { isCurrent, type SqlReads } from '../scans/reads.ts'
+import { isCurrent, type ReadDeps, type SqlReads } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { ShardFacts } from '../shards/shard-facts.ts'
 import { factsOfQuery } from '../system/rows.ts'
@@ -321,4 +321,9 @@ function* readOneTable(reads: SqlReads, run: SelectRun, query: TableQuery): Paus
   // For a single row, starting the tree of generators would take longer than running it.
   const found = rows.map(({ key, value }) => new StoredRow(frame.context.meter).set(table, key, value))
   yield* reads.runAtOnce(call, () => run.overFound(found))
+}
+
+/** The services that a query or write uses. */
+export interface QueryDeps extends ReadDeps {
+  readonly selects: SelectPlans
 }

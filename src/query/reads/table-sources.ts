@@ -21,7 +21,7 @@ import type { ShardFacts } from '../shards/shard-facts.ts'
 import { systemRows, tupleOf } from '../system/rows.ts'
 import { StoredSizes } from '../system/stored-sizes.ts'
 import { storedTables } from '../system/stored-tables.ts'
-import type { ReadLog } from '../transactions/read-log.ts'
+import type { ReadLog } from '../transaction/state/snapshot.ts'
 import { CellScan } from '../vectors/cell-scan.ts'
 
 /** A pinned state, and the callback that resumes the query after 'waiting'. */

@@ -13,7 +13,7 @@ import { Restart } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type HolderCaller, holderOf } from '../session/session-holder.ts'
 import type { SessionState } from '../session/session-state.ts'
-import type { Transaction } from '../transactions/transaction.ts'
+import type { Transaction } from '../transaction/state/transaction.ts'
 import { lock } from '../waits.ts'
 
 /** M14: what ties a transaction to the meta group. */

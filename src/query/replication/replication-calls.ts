@@ -21,7 +21,7 @@ import { refreshed, sharesByGrants, sharesDatabase } from '../privileges/holders
 import { thrownError } from '../runtime/outcome.ts'
 import type { QueryRequests } from '../runtime/query-requests.ts'
 import { warning } from '../runtime/reports.ts'
-import { withMessage } from '../transactions/logical-messages.ts'
+import { withMessage } from '../transaction/state/notifications.ts'
 import { execute, readBarrier } from '../waits.ts'
 import { requireReplication } from './access.ts'
 import { LogReader } from './log-reader.ts'

@@ -31,7 +31,6 @@ import { routeStep } from '../forwarding/forward-step.ts'
 import { ReplyStream } from '../forwarding/reply-stream.ts'
 import { openStepSession, sessionChanges } from '../forwarding/step-session.ts'
 import type { QueryHost } from '../host.ts'
-import { returnsToApply } from '../routing/expensive-writes.ts'
 import { type AttemptScope, runAttempts } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import type { StepOutcome } from '../runtime/outcome.ts'
@@ -332,23 +331,20 @@ export class RequestRun {
   *#execute(): Pauses<StepOutcome> {
     const executor = this.#executor
     const { idempotency, dialect } = this.#request
-    while (!needsWriteSet(this.#host, executor.step)) {
+    if (!needsWriteSet(executor.step)) {
       const outcome = yield* settle(this.#host, executor.runStep())
       if (outcome.kind !== 'error') return outcome
       const { error, needsTransaction: needsOne } = outcome
-      if (hasOutdatedSettings(error)) throw new Restart('route')
+      if (hasOutdatedSettings(error)) throw new Restart('settings')
       // The function may have been dropped since an earlier copy of the request called it.
       const isMissing =
         dialect === 'postgres' && error.kind === 'sql' && error.failure.form.state === UNDEFINED_FUNCTION
       if (this.#idempotency !== idempotency && (needsOne ? this.#mayHideChanges() : isMissing)) {
         // The request seemed only to read, but it notifies or calls a routine.
         this.#idempotency = idempotency
-        throw new Restart('route')
+        throw new Restart('idempotency')
       }
       if (!needsOne) return outcome
-      const isExpensive = executor.hints.expensiveWrite === 'query'
-      const last = yield* this.#runOnWriteSet()
-      if (!isExpensive || last.kind !== 'error' || !returnsToApply(executor.hints, last.error)) return last
     }
     return yield* this.#runOnWriteSet()
   }
@@ -358,7 +354,7 @@ export class RequestRun {
     this.#executor.control.output = null
     const transaction = new RequestTransaction(this.#executor, record)
     const outcome = yield* settle(this.#host, transaction.run())
-    if (outcome.kind === 'error' && hasOutdatedSettings(outcome.error)) throw new Restart('route')
+    if (outcome.kind === 'error' && hasOutdatedSettings(outcome.error)) throw new Restart('settings')
     // An answer of an earlier release does not say whether its step has made such changes.
     this.#hasHiddenChanges = record?.isReplay
       ? (record.changes.hasHiddenChanges ?? this.#mayHideChanges())

@@ -34,9 +34,9 @@ import { changeSettings } from '../session/change-settings.ts'
 import { holderOf } from '../session/session-holder.ts'
 import type { StatementExecutor } from '../statements/executor.ts'
 import { checkUndoable, isRefusedIn } from '../statements/table.ts'
-import { Transaction } from '../transactions/transaction.ts'
+import { commitTransaction } from '../transaction/commit.ts'
+import { Transaction } from '../transaction/state/transaction.ts'
 import { lock, readBarrier } from '../waits.ts'
-import { commitTransaction } from '../write-sets/commit.ts'
 import type { StepRecord } from './step-record.ts'
 
 /** The number of failed attempts after which tables are locked. */

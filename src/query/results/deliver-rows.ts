@@ -8,7 +8,7 @@ import type { Value } from '../../sql/types/value.ts'
 import type { StatementCall } from '../call.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
 import type { SqlReads } from '../scans/reads.ts'
-import { withoutProvisionalSeq } from '../transactions/provisional-seq.ts'
+import { withoutProvisionalSeq } from '../transaction/state/provisional-seq.ts'
 
 type ChangedResult = Extract<StatementResult, { readonly kind: 'changed' }>
 

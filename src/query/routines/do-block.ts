@@ -2,8 +2,8 @@
 
 import { must } from '../../lib/assert.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
+import type { SqlDispatcher } from '../execute.ts'
 import { message } from '../runtime/outcome.ts'
-import type { SqlDispatcher } from '../writes/dispatcher.ts'
 import { runInlineBlock } from './plpgsql/language.ts'
 import { runForStatement } from './routine-run.ts'
 

@@ -38,7 +38,7 @@ import { skipRelation } from '../schema/objects.ts'
 import { inSchemaTransaction } from '../schema/own-transaction.ts'
 import { insertOf, resultColumn } from '../schema/table-as.ts'
 import { runSteps } from '../schema/table-steps.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
+import { waitForTable } from '../transaction/table-wait.ts'
 import { RoutineInvoker, type RoutineLanguage } from './invoker.ts'
 import { runForStatement } from './routine-run.ts'
 

@@ -274,7 +274,6 @@ export class RoutineRun {
       session.rollBackSettings(settings)
       this.portals.closeSince(mark)
       if (transaction === null || savepoint === undefined) return error
-      if (!transaction.canRestore(savepoint.state)) throw new SqlFailure('SAVEPOINT_STAGED')
       yield* wait((done) => transaction.rollBackTo(savepoint, done))
       this.#checkCanceled()
       return error

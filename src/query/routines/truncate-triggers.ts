@@ -16,9 +16,9 @@ import { NeedsTransaction } from '../runtime/outcome.ts'
 import { checkUnused } from '../schema/draft-change.ts'
 import { requireExclusiveLocks } from '../schema/table-steps.ts'
 import { truncate } from '../schema/tables.ts'
-import type { EventTriggers } from '../writes/triggers/event-triggers.ts'
-import { TriggerRun } from '../writes/triggers/trigger-run.ts'
-import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
+import type { EventTriggers } from '../write/triggers/event-triggers.ts'
+import { TriggerRun } from '../write/triggers/trigger-run.ts'
+import { triggerWaiter } from '../write/triggers/trigger-waiter.ts'
 import { type Routine, type RoutineRun, runForStatement } from './routine-run.ts'
 
 export const truncateWithTriggers: RunnerOf<'truncate'> = function* (call, statement) {

@@ -10,7 +10,16 @@ import { notice } from './reports.ts'
 
 /** What has changed since the statement was planned. A nested attempt loop may handle only some of these. */
 type RestartReason =
-  'schema' | 'snapshot' | 'privileges' | 'locks' | 'sequence' | 'keys' | 'route' | 'transaction'
+  | 'schema'
+  | 'snapshot'
+  | 'privileges'
+  | 'locks'
+  | 'sequence'
+  | 'keys'
+  | 'transaction'
+  | 'settings'
+  | 'idempotency'
+  | 'constants'
 
 /** Thrown to have a statement planned and run again. The scopes that it leaves must undo all effects of the attempt. */
 export class Restart {

@@ -42,7 +42,7 @@ import { authorizeAccess } from '../privileges/object-access.ts'
 import { resultOf } from '../runtime/driver.ts'
 import { message } from '../runtime/outcome.ts'
 import { notice, warning } from '../runtime/reports.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
+import { waitForTable } from '../transaction/table-wait.ts'
 import {
   changeSchema,
   checkStorage,

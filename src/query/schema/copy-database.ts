@@ -35,9 +35,9 @@ import { databaseDenial } from '../privileges/denials.ts'
 import { allows, isAdministrator, refreshed } from '../privileges/holders.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import { holderOf } from '../session/session-holder.ts'
+import { sendStages } from '../transaction/private-tables.ts'
+import { type TransactionWork, workOf } from '../transaction/work.ts'
 import { lock, succeed } from '../waits.ts'
-import { sendStages } from '../write-sets/staging.ts'
-import { type TransactionWork, workOf } from '../write-sets/work.ts'
 
 /** `call` has a transaction of its own, which has just begun. */
 export function* copyDatabase(call: TransactionCall, template: Name, database: DatabaseDefinition): Pauses {

@@ -27,12 +27,12 @@ import { type TransactionCall, withNewestSchema } from '../call.ts'
 import { leadingLocks } from '../locks/lock-order.ts'
 import { asFinal, Restart, thrownFailure } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { keepsCommittedRows, nextRewrite } from '../transactions/rewrites.ts'
+import { checkDeferred } from '../transaction/deferred-checks.ts'
+import { validateKey } from '../transaction/existing-rows.ts'
+import { mayBeLarge } from '../transaction/obstacles.ts'
+import { keepsCommittedRows, nextRewrite } from '../transaction/state/rewrites.ts'
+import { addIdBlock, makeRoom, oidOfTable, type TransactionWork, workOf } from '../transaction/work.ts'
 import { lock, unlessBusy } from '../waits.ts'
-import { checkDeferred } from '../write-sets/deferred-checks.ts'
-import { validateKey } from '../write-sets/existing-rows.ts'
-import { allowsLayers, makeRoom, mayBeLarge, orInCopy } from '../write-sets/private-tables.ts'
-import { addIdBlock, oidOfTable, type TransactionWork, workOf } from '../write-sets/work.ts'
 import { fillHiddenColumns, newHiddenColumns } from './hidden-fill.ts'
 import { locksAhead } from './locks-ahead.ts'
 import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
@@ -80,7 +80,7 @@ export function* draftChange(given: TransactionCall, planned: PlannedChange): Pa
       throw new Restart('transaction')
     }
     if (!isNumbered) yield* requireLocks(call, locksOf(call, change, draft.over(applied.definitions)))
-    transaction.mayUseLayer ||= allowsLayers(call)
+    transaction.mayUseLayer ||= mayBeLarge(call)
     yield* settleKeys(run, change)
     const rewritten = tables.flatMap(({ id, isEmptied }) => {
       const table = isEmptied ? call.definitions.tableById(id) : null
@@ -96,7 +96,7 @@ export function* draftChange(given: TransactionCall, planned: PlannedChange): Pa
     transaction.restore(state)
     if (thrownFailure(thrown)?.code !== 'TOO_LARGE_TO_REWRITE' || !mayBeLarge(call)) throw asFinal(thrown)
     call.hints.mustRewrite = true
-    throw new Restart('route')
+    throw new Restart('schema')
   }
 }
 
@@ -226,7 +226,7 @@ function* settleKeys(run: TransactionWork, { tables, rewrite }: PlannedChange): 
 /** F16: the indexes are built from the rows as the fill has left them. */
 function* validateRows(run: TransactionWork, planned: TableDefinition, table: TableDefinition): Pauses {
   if (newHiddenColumns(table).length > 0) yield* fillHiddenColumns(run, table)
-  for (const step of validationSteps(run, planned, table)) yield* orInCopy(run, table, step)
+  for (const step of validationSteps(run, planned, table)) yield* step
 }
 
 /**

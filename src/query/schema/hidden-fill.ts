@@ -13,17 +13,17 @@ import type { StoredExpression } from '../../sql/schema/definition-parts.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { showIndexProgress } from '../backfill/index-progress.ts'
 import type { StatementCall } from '../call.ts'
-import { blamingRows } from '../write-sets/existing-rows.ts'
-import { stageIfDue } from '../write-sets/staging.ts'
-import { TableWalk, type WalkedRow } from '../write-sets/table-walk.ts'
+import { blamingRows } from '../transaction/existing-rows.ts'
+import { TableWalk, type WalkedRow } from '../transaction/table-walk.ts'
 import {
   checkCanceled,
   locally,
+  spillIfDue,
   type TransactionWork,
   withoutEffect,
   writeUncommitted,
-} from '../write-sets/work.ts'
-import { RowCompleter } from '../writes/row-completer.ts'
+} from '../transaction/work.ts'
+import { RowCompleter } from '../write/row-completer.ts'
 import { onExistingRows } from './row-validation.ts'
 
 /** The size of the values that are stored together. An expression can make much of a short row. */
@@ -149,5 +149,5 @@ function* storeChunk(
       )
     }
   })
-  yield* stageIfDue(run)
+  yield* spillIfDue(run)
 }

@@ -3,11 +3,10 @@
 import type { StatementResult } from '../../api/sql.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { type StatementCall, type TransactionCall, withNewestSchema } from '../call.ts'
+import { SCHEMA_CHANGE } from '../home/home.ts'
 import { withNewestGrants } from '../newest-grants.ts'
-import { SCHEMA_CHANGE } from '../routing/home.ts'
 import { runAttempts } from '../runtime/attempt-loop.ts'
-import { AttemptMark } from '../write-sets/attempt-mark.ts'
-import { inTransaction } from '../write-sets/in-transaction.ts'
+import { AttemptMark, inTransaction } from '../transaction/scope.ts'
 
 export type SchemaStep = (call: TransactionCall) => Pauses<StatementResult>
 

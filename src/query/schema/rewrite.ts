@@ -29,15 +29,15 @@ import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import type { BorrowedRow } from '../../storage/lsm/types.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { keepsCommittedRows } from '../transactions/rewrites.ts'
-import { blamingRows } from '../write-sets/existing-rows.ts'
-import { inHalves } from '../write-sets/halves.ts'
-import { isLogged, makePrivate, makeRoom, mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
-import { hasTooManyTokens } from '../write-sets/size-errors.ts'
-import { type MakeRow, TableAppender } from '../write-sets/table-appender.ts'
-import { TableWalk, type WalkedRow, walkedRow } from '../write-sets/table-walk.ts'
-import { currentTable, locally, type TransactionWork } from '../write-sets/work.ts'
-import { proposalShape, RowCompleter, rowTuple } from '../writes/row-completer.ts'
+import { Batcher } from '../transaction/batcher.ts'
+import { blamingRows } from '../transaction/existing-rows.ts'
+import { hasTooManyTokens, mayBeLarge } from '../transaction/obstacles.ts'
+import { isLogged, makePrivate, mayBePrivate } from '../transaction/private-tables.ts'
+import { keepsCommittedRows } from '../transaction/state/rewrites.ts'
+import { type MakeRow, TableAppender } from '../transaction/table-appender.ts'
+import { TableWalk, type WalkedRow, walkedRow } from '../transaction/table-walk.ts'
+import { currentTable, locally, makeRoom, type TransactionWork } from '../transaction/work.ts'
+import { proposalShape, RowCompleter, rowTuple } from '../write/row-completer.ts'
 import { onExistingRows } from './row-validation.ts'
 
 export interface TableRewrite extends Pick<TableDdlContext, 'effects' | 'inputs'> {
@@ -116,12 +116,11 @@ export function rewriteRows(
     })
   }
   const store = completing(run, after, planned, effects, makeRow, (batch, make) =>
-    inHalves(
-      batch,
-      hasTooManyTokens,
-      (part) => insert(part, make),
-      () => makeRoom(run),
-    ),
+    new Batcher(batch.length).each(batch, {
+      run: (part) => insert(part, make),
+      isTooLarge: hasTooManyTokens,
+      after: () => makeRoom(run),
+    }),
   )
   const batches = convertRows(run, rewrite, after, function* (batch) {
     yield* store(batch)

@@ -14,12 +14,11 @@ import { isCheckedAfterWrites } from '../../sql/schema/index-keys.ts'
 import { isUnvalidated, notNullName } from '../../sql/schema/pending-change.ts'
 import { type TransactionCall, withNewestSchema } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { blamingRows, buildIndex } from '../write-sets/existing-rows.ts'
-import { TableWalk } from '../write-sets/table-walk.ts'
-import { validateUnique } from '../write-sets/unique-validation.ts'
-import { currentTable, type TransactionWork, withoutRestart } from '../write-sets/work.ts'
-import { RowCompleter } from '../writes/row-completer.ts'
-import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
+import { blamingRows, buildIndex, validateUnique } from '../transaction/existing-rows.ts'
+import { TableWalk } from '../transaction/table-walk.ts'
+import { currentTable, type TransactionWork, withoutRestart } from '../transaction/work.ts'
+import { RowCompleter } from '../write/row-completer.ts'
+import { triggerWaiter } from '../write/triggers/trigger-waiter.ts'
 
 /** `planned` still marks what is new, and `table` is the same definition as the transaction sees it. */
 export function validationSteps(

@@ -14,17 +14,18 @@ import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { RunnerOf, StatementCall, TransactionCall } from '../call.ts'
-import { enterHome } from '../routing/enter-home.ts'
+import { enterHome } from '../home/enter-home.ts'
+import type { QueryDeps } from '../reads/select.ts'
 import { asFinal } from '../runtime/outcome.ts'
-import { planAsQuery, runQueryWrite } from '../writes/query-write.ts'
-import type { WriteDeps } from '../writes/statement-part.ts'
+import { inTransaction } from '../transaction/scope.ts'
+import { planAsQuery, runOperators } from '../write/operators.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 import { createPartition } from './partitions.ts'
 import { createTableLike } from './table-like.ts'
 import { createTable } from './tables.ts'
 
 /** The runner of every CREATE TABLE. */
-export const createAnyTable: RunnerOf<'create table', WriteDeps> = (call, statement, deps) => {
+export const createAnyTable: RunnerOf<'create table', QueryDeps> = (call, statement, deps) => {
   const { contents, likes, partitionOf } = statement
   if (partitionOf !== undefined) return createPartition(call, statement, partitionOf)
   if (likes !== undefined) return createTableLike(call, likes)
@@ -33,7 +34,7 @@ export const createAnyTable: RunnerOf<'create table', WriteDeps> = (call, statem
 }
 
 function* createAndFill(
-  deps: WriteDeps,
+  deps: QueryDeps,
   call: TransactionCall,
   statement: CreateTableSyntax,
   contents: TableContents,
@@ -114,7 +115,7 @@ function withHiddenNames(call: StatementCall, insert: InsertSyntax): InsertSynta
 }
 
 /** `before` has the schema without the new table. */
-function* fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax): Pauses<StatementResult> {
+function* fill(deps: QueryDeps, before: TransactionCall, insert: InsertSyntax): Pauses<StatementResult> {
   const { tables } = before.transaction
   const call = {
     ...before,
@@ -124,5 +125,5 @@ function* fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax): 
   }
   const query = yield* planAsQuery(deps, call)
   const home = deps.host.hosts.hasShards ? yield* enterHome(deps, call, query.prepared.plan.uses) : { call }
-  return yield* runQueryWrite(deps, home.call, query)
+  return yield* inTransaction(deps, home.call, null, (own) => runOperators(deps, own, query, false))
 }

@@ -13,7 +13,7 @@ import { type StatementCall, type TransactionCall, withNewestSchema, withoutNote
 import { runAttempts } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { asFinal, message } from '../runtime/outcome.ts'
-import { checkCanceled } from '../write-sets/work.ts'
+import { checkCanceled } from '../transaction/work.ts'
 import { ddlContext, requireIdle } from './change-schema.ts'
 import { requireLocks } from './draft-change.ts'
 import { inSchemaTransaction, type SchemaStep } from './own-transaction.ts'

@@ -16,16 +16,16 @@ import {
   type SyntaxOf,
   withNewestSchema,
 } from '../call.ts'
+import { fixHome } from '../home/enter-home.ts'
+import { SCHEMA_CHANGE } from '../home/home.ts'
 import { authorizeTemporary } from '../privileges/temporary-access.ts'
-import { fixHome } from '../routing/enter-home.ts'
-import { SCHEMA_CHANGE } from '../routing/home.ts'
 import { resultOf } from '../runtime/driver.ts'
 import { message, NeedsTransaction, Restart } from '../runtime/outcome.ts'
 import { newHolder } from '../session/session-holder.ts'
 import { TemporarySchema } from '../session/temporary-schema.ts'
-import type { Transaction } from '../transactions/transaction.ts'
+import type { Transaction } from '../transaction/state/transaction.ts'
+import { workOf } from '../transaction/work.ts'
 import { lock } from '../waits.ts'
-import { workOf } from '../write-sets/work.ts'
 import { newNamespace, proposeChange } from './change-schema.ts'
 
 /** Makes the runner of a CREATE statement prepare the session for a temporary object, if `nameOf` gives one. */

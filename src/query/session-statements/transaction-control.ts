@@ -8,7 +8,7 @@ import { StatementFailure } from '../../api/command-error.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ExecutableStatement, RunnerOf } from '../call.ts'
 import { message } from '../runtime/outcome.ts'
-import { commitTransaction } from '../write-sets/commit.ts'
+import { commitTransaction } from '../transaction/commit.ts'
 
 export const BEGIN = implicit('begin')
 export const COMMIT = implicit('commit')

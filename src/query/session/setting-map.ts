@@ -6,7 +6,7 @@ import { DEFAULT_POSTGRES_VERSION, type PostgresVersion } from '../../protocol/p
 import type { IntervalStyle } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
-import type { Isolation } from '../transactions/transaction.ts'
+import type { Isolation } from '../transaction/state/transaction.ts'
 import { LOG_MIN_DURATION, POSTGRES_VERSION, SETTINGS } from './setting-table.ts'
 
 /** The settings that differ from their defaults, by name in lower case. */

@@ -14,7 +14,7 @@ import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { QueryHost } from '../host.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { SqlReads } from '../scans/reads.ts'
-import { Transaction, type TransactionSavepoint } from '../transactions/transaction.ts'
+import { Transaction, type TransactionSavepoint } from '../transaction/state/transaction.ts'
 import { changeSettings } from './change-settings.ts'
 import type { ChannelListener } from './channel-listener.ts'
 import type { OpenTransactions } from './open-transactions.ts'
@@ -147,8 +147,6 @@ export class TransactionBlock {
     const at = this.#indexOf(name)
     const savepoint = this.#savepoints[at] as NamedSavepoint
     if (savepoint.work !== null && this.#deps.session.holder?.isAborted()) throw new SqlFailure('LOCKS_ENDED')
-    if (savepoint.work !== null && this.#deps.session.transaction?.canRestore(savepoint.work.state) === false)
-      throw new SqlFailure('SAVEPOINT_STAGED')
     this.#keepSavepoints(at + 1)
     this.portals.closeSince(savepoint.portalMark)
     this.#restore(savepoint)

@@ -27,8 +27,8 @@ import {
   outcomeOfThrown,
   refusal,
 } from '../runtime/outcome.ts'
+import { waitForChange } from '../transaction/table-wait.ts'
 import { readBarrier } from '../waits.ts'
-import { waitForChange } from '../write-sets/table-wait.ts'
 import { isSchemaChange } from './changes.ts'
 
 /** A statement that has to be planned this often is racing with a loop of schema changes. */

@@ -1,19 +1,17 @@
 /**
  * Statement grouping (P24): which statements of a message run together, and whether a transaction is opened for them.
  * The general way is one by one, in the session's transaction. If that has not been opened and the rest of the
- * transaction is at hand, one command may do, which needs no locks and one round trip. Below TRANSACTIONS_LEVEL that is
- * the only way to write. Once a step is bound, routing/route.ts chooses its route, and may still ask for a transaction.
+ * transaction is at hand, one command may do, which needs no locks and one round trip. Once a step is bound, execute.ts
+ * may still ask for a transaction.
  */
 
 import type { ExecuteDeferral } from '../../api/sql-connection.ts'
-import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { foldViews } from '../../sql/binder/view-inputs.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { SchemaObject } from '../../sql/schema/objects.ts'
 import type { ExecutableStatement, StatementKind } from '../call.ts'
 import { effectiveSyntax } from '../effect.ts'
-import type { QueryHost } from '../host.ts'
 import { isChange } from './changes.ts'
 import type { Lookahead } from './lookahead.ts'
 import { endsTransaction, specOf } from './table.ts'
@@ -112,10 +110,10 @@ export function groupingOf(
   const usual = usualGrouping(outline)
   // Read committed does not need its reads in the transaction.
   if (end === null && (rest[0]?.statement.kind !== 'execute as' || needsOneSnapshot)) return usual
-  const earlier = groupingBeforeUpgrade(outline, needsOneSnapshot, hasQueried)
-  if (earlier === usual || earlier === 'transaction') return usual
-  // R7: what worked before the upgrade keeps working. A write set would show a provisional `_seq`.
-  return rest.findLast(avoidsWriteSet) || lookahead().mayUse(rest, 'rowVersions') ? earlier : usual
+  const direct = groupingWithoutWriteSet(outline, needsOneSnapshot, hasQueried)
+  if (direct === usual || direct === 'transaction') return usual
+  // A write set has no final `_seq` to show, and refuses some statements.
+  return rest.findLast(avoidsWriteSet) || lookahead().mayUse(rest, 'rowVersions') ? direct : usual
 }
 
 function usualGrouping({ rest, end }: TransactionOutline): StatementGrouping {
@@ -124,8 +122,8 @@ function usualGrouping({ rest, end }: TransactionOutline): StatementGrouping {
   return rest.every(({ statement }) => isWrite(statement)) ? 'command' : 'transaction'
 }
 
-/** The grouping below TRANSACTIONS_LEVEL, where 'transaction' means that the statement must wait for the upgrade. */
-export function groupingBeforeUpgrade(
+/** Returns 'transaction' if only that can give the statements their isolation. */
+function groupingWithoutWriteSet(
   { rest, end }: TransactionOutline,
   needsOneSnapshot: boolean,
   hasQueried: boolean,
@@ -145,8 +143,7 @@ export function deferralOf(statement: DeferrableStatement, isAfterDeferred: bool
 }
 
 /** Whether the syntax alone shows that a step cannot be a write plan. */
-export function needsWriteSet({ group }: QueryHost, step: readonly ParsedStatement[]): boolean {
-  if (group.state.engineLevel < TRANSACTIONS_LEVEL) return false
+export function needsWriteSet(step: readonly ParsedStatement[]): boolean {
   if (step.length === 1) return step.every((one) => needsTransaction(one))
   return step.slice(1, -1).some((one) => !specOf(one.statement).fitsCommand || needsTransaction(one))
 }

@@ -2,16 +2,15 @@
 
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { SqlRequest } from '../../api/sql.ts'
+import { SqlDispatcher } from '../execute.ts'
 import type { DestinationDeps } from '../forwarding/destination.ts'
 import { ReviewTimer } from '../forwarding/review-timer.ts'
 import type { QueryHost } from '../host.ts'
-import { selectPlans } from '../reads/select.ts'
+import { type QueryDeps, selectPlans } from '../reads/select.ts'
 import { SqlReads } from '../scans/reads.ts'
 import type { SessionState } from '../session/session-state.ts'
-import { SqlDispatcher } from '../writes/dispatcher.ts'
-import type { WriteDeps } from '../writes/statement-part.ts'
 
-export interface StatementServices extends WriteDeps, DestinationDeps {
+export interface StatementServices extends QueryDeps, DestinationDeps {
   readonly dispatcher: SqlDispatcher
   readonly reviews: ReviewTimer
 }

@@ -1,6 +1,6 @@
 /** The row limit (Q8, O16): how many rows one statement or commit may change in place. Replicas use it too. */
 
-import { LARGE_COMMITS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { LARGE_COMMITS_LEVEL, RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -11,7 +11,8 @@ export function rowLimitOf({
   dialect,
   clusterVersion,
 }: Pick<SqlEnvironment, 'dialect' | 'clusterVersion'>): RowLimitName {
-  return dialect === 'postgres' && clusterVersion >= LARGE_COMMITS_LEVEL ? 'sqlCommitRows' : 'sqlChangedRows'
+  const level = dialect === 'postgres' ? LARGE_COMMITS_LEVEL : RELEASE_19_LEVEL
+  return clusterVersion >= level ? 'sqlCommitRows' : 'sqlChangedRows'
 }
 
 export function tooManyRows(
@@ -22,7 +23,7 @@ export function tooManyRows(
   return new SqlFailure(code, [`${count}`, `${limits[limit]}`])
 }
 
-/** Whether only the higher limit admits so many rows. If they prove too expensive, a copy can take them in batches. */
+/** Whether only the higher limit admits so many rows. If they prove too expensive, a transaction can take them in batches. */
 export function isLargeCommit(limit: RowLimitName, rows: number): boolean {
   return limit === 'sqlCommitRows' && rows > limits.sqlChangedRows
 }

@@ -7,8 +7,6 @@ import { indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
 import { eventsOfWrite, noteTriggers, tablesLockedByKeys } from '../binder/fired-triggers.ts'
 import type { PlanContext, StatementBinding } from '../binder/statement.ts'
 import { bindWrite } from '../binder/writes.ts'
-import { hasLargeTransactions } from '../environment.ts'
-import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { Pauses } from '../expression/pauses.ts'
 import { conjunction } from '../expression-binder/conditions.ts'
@@ -48,11 +46,10 @@ export function* planWrite(
   context: PlanContext,
   firesTriggers = false,
 ): Pauses<PreparedWrite | MissingFeature> {
-  const { environment } = context.inputs
   // What the syntax already shows is not worth binding the statement for.
   if (syntax.kind === 'merge' || syntax.with.length > 0 || joinsOthers(syntax)) return 'other tables'
   const listed = syntax.kind === 'insert' ? (valuesOf(syntax)?.length ?? 0) : 0
-  if (listed > limits.sqlChangedRows && hasLargeTransactions(environment)) return 'more rows'
+  if (listed > limits.sqlChangedRows) return 'more rows'
   const around = statementEnvironment(context)
   const write = bindWrite(syntax, around, 0, 'write plan')
   yield* endPass(context.inputs)
@@ -60,8 +57,6 @@ export function* planWrite(
   const isSecured = context.inputs.uses.securedTables !== undefined
   if (isSecured && !policiesFitReplicas(write, around.statement)) return 'policies'
   if (around.statement.used.some(({ relation }) => 'partitioning' in relation)) return 'partitions'
-  if (listed > limits.sqlChangedRows)
-    throw new SqlFailure('TOO_MANY_ROWS', [`${listed}`, `${limits.sqlChangedRows}`], syntax.at)
   const plain = withoutTriggers(write, context)
   if (plain !== null && plain.afterEvent === undefined) return writePlanOf(plain, around.statement)
   if (!firesTriggers || isSecured) return 'triggers'

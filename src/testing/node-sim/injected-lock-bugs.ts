@@ -11,10 +11,8 @@ import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import type { TransactionCall } from '../../query/call.ts'
 import { Holder } from '../../query/locks/holder.ts'
 import { HolderRegistry } from '../../query/locks/holder-registry.ts'
-import { ReadLog } from '../../query/transactions/read-log.ts'
-import { Transaction } from '../../query/transactions/transaction.ts'
-import { LocalRun } from '../../query/write-sets/local-run.ts'
-import type { NeededLocks } from '../../query/write-sets/needed-locks.ts'
+import { LocalRun, type NeededLocks } from '../../query/transaction/local-run.ts'
+import { ReadLog } from '../../query/transaction/state/snapshot.ts'
 import { RaftGroup } from '../../replica/raft-group.ts'
 import { intercept, patch, undoAll } from '../patch.ts'
 
@@ -155,21 +153,14 @@ export const lockBugs = {
       }
     }),
   /** P23: the commit does not stage what is still in the write set. */
-  lastStagingSkipped: () => {
-    const committing = new WeakSet<object>()
-    return undoAll(
-      intercept(Transaction.prototype, 'commitRefusal', ({ self, original }) => {
-        committing.add(self)
-        return original()
-      }),
-      intercept(Holder.prototype, 'writeKeepingLocks', ({ original }, call, command, done) => {
-        const isSkipped =
-          committing.has((call as TransactionCall).transaction) && command.spec === writePlanCommands.stage
-        const empty = [command.args[0] as Buffer, Buffer.from('0'), Buffer.alloc(0)]
-        original(call, isSkipped ? { ...command, args: empty } : command, done)
-      }),
-    )
-  },
+  lastStagingSkipped: () =>
+    intercept(Holder.prototype, 'writeKeepingLocks', ({ original }, call, command, done) => {
+      const isSkipped =
+        (call as TransactionCall).parsed.statement.kind === 'commit' &&
+        command.spec === writePlanCommands.stage
+      const empty = [command.args[0] as Buffer, Buffer.from('0'), Buffer.alloc(0)]
+      original(call, isSkipped ? { ...command, args: empty } : command, done)
+    }),
 } satisfies Record<string, () => () => void>
 
 function revive({ lockTable, sender }: CommandContext, number: number): void {

@@ -4,7 +4,7 @@ import { RENEW_LEASE } from '../../engine/locks/command-builders.ts'
 import { ReplicationLog } from '../../engine/replication/replication-log.ts'
 import { TableLog } from '../../engine/replication/table-log.ts'
 import { SessionSlots } from '../../query/replication/slots.ts'
-import { LogStaging } from '../../query/write-sets/layers/stage-log.ts'
+import { LogStaging } from '../../query/transaction/layer/stage-log.ts'
 import { RaftGroup } from '../../replica/raft-group.ts'
 import { intercept, patch, patchGetter } from '../patch.ts'
 

@@ -2,8 +2,8 @@
 
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { StatementExecutor } from '../../query/statements/executor.ts'
-import { Transaction } from '../../query/transactions/transaction.ts'
-import { StatementRuns } from '../../query/writes/statement-runs.ts'
+import { Transaction } from '../../query/transaction/state/transaction.ts'
+import { StatementRuns } from '../../query/write/statement-runs.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { Schema } from '../../sql/schema/schema.ts'
 import { SECTIONS } from '../../sql/write-format/commit-request.ts'

@@ -6,7 +6,7 @@
  * PostgreSQL does, so the committed ones must have had the answers that it gives when it runs them one after another.
  */
 
-import type { Isolation } from '../../query/transactions/transaction.ts'
+import type { Isolation } from '../../query/transaction/state/transaction.ts'
 import { SeededChoices } from '../random-choice.ts'
 import {
   type InterleavedStep,

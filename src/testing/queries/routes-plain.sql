@@ -127,14 +127,14 @@ UPDATE t SET s = '2024-01-01 12:00 Europe/Berlin' WHERE id = 1 RETURNING pg_noti
 --> connection | UPDATE 1 | lock(shared), lock(row), commit(1 rows, notifications)
 UPDATE t SET at = CAST(s AS TIMESTAMPTZ) WHERE id = 1
 --> classic    | 1 | write(update 1)
---> postgres   | 1 | write(update 1), lock(row, shared), commit(reads, 1 rows)
+--> postgres   | 1 | write(update 1), lock(shared), lock(row), commit(reads, 1 rows)
 --> connection | UPDATE 1 | write(update 1), lock(shared), lock(row), commit(1 rows)
 
 -- Long writes, and COPY.
 INSERT INTO u VALUES (100),(101),(102),(103),(104),(105),(106),(107),(108),(109),(110),(111),(112),(113),(114),(115),(116),(117),(118),(119),(120),(121)
---> classic    | TOO_MANY_ROWS | nothing
+--> classic    | 22 | lock(shared), lock(row ×4) ×5, lock(row ×2), commit(22 rows)
 --> postgres   | 22 | lock(shared), lock(row ×4) ×5, lock(row ×2), commit(22 rows)
---> connection | INSERT 0 22 | lock(shared), lock(exclusive), reserveschemaids, lock(privateTable), stage ×5, commit(schema, privateTable)
+--> connection | INSERT 0 22 | lock(shared), lock(row ×4) ×5, lock(row ×2), commit(22 rows)
 INSERT INTO u SELECT g FROM generate_series(200, 214) g
 --> classic    | 15 | write(insert 15)
 --> postgres   | 15 | write(insert 15)
@@ -144,7 +144,7 @@ INSERT INTO u SELECT id + 100 FROM u WHERE id >= 200
 --> postgres   | 15 | write(insert 15)
 --> connection | INSERT 0 15 | write(insert 15)
 UPDATE u SET id = id + 1000
---> classic    | TOO_MANY_ROWS | nothing
+--> classic    | 55 | lock(exclusive), lock(layer), stagelayer, commit(reads, layer, keyChanges)
 --> postgres   | 55 | lock(exclusive), lock(layer), stagelayer, commit(reads, layer, keyChanges)
 --> connection | UPDATE 55 | lock(exclusive), lock(layer), stagelayer, commit(layer, keyChanges)
 COPY t (id) FROM STDIN -- 30 31
@@ -154,7 +154,7 @@ COPY t (id) FROM STDIN -- 30 31
 COPY t (id) FROM STDIN -- 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61
 --> classic    | NOT_SUPPORTED | nothing
 --> postgres   | NOT_SUPPORTED | nothing
---> connection | COPY 22 | lock(row ×4, shared), lock(row ×4) ×4, lock(row ×2), commit(22 rows)
+--> connection | COPY 22 | lock(shared), lock(row), lock(row ×4) ×4, lock(row ×3), lock(row ×2), commit(22 rows)
 UPDATE t SET n = 5
 --> classic    | 6 | write(update 6)
 --> postgres   | 6 | write(update 6)
@@ -165,10 +165,10 @@ UPDATE t SET n = 6 RETURNING _seq
 --> connection | UPDATE 30 | write(update 30)
 BEGIN; UPDATE t SET n = 7; SELECT count(*) FROM t, u; COMMIT
 --> classic    | 0,6,1,0 | lock(row ×6, shared), commit(reads ×2, 6 rows)
---> postgres   | 0,6,1,0 | lock(row ×4, shared), lock(row ×2), commit(reads ×2, 6 rows)
+--> postgres   | 0,6,1,0 | lock(row ×6, shared), commit(reads ×2, 6 rows)
 --> connection | BEGIN,UPDATE 30,SELECT 1,COMMIT | lock(shared), lock(row ×30), commit(30 rows)
 BEGIN; UPDATE u SET id = id + 1; SELECT count(*) FROM t, u; COMMIT
---> classic    | TOO_MANY_ROWS | nothing
+--> classic    | 0,55,1,0 | lock(exclusive), lock(layer), stagelayer, commit(reads ×2, layer, keyChanges)
 --> postgres   | 0,55,1,0 | lock(exclusive), lock(layer), stagelayer, commit(reads ×2, layer, keyChanges)
 --> connection | BEGIN,UPDATE 55,SELECT 1,COMMIT | lock(exclusive), lock(layer), stagelayer, commit(layer, keyChanges)
 
@@ -176,19 +176,19 @@ BEGIN; UPDATE u SET id = id + 1; SELECT count(*) FROM t, u; COMMIT
 CREATE TABLE a (id INT PRIMARY KEY, n INT); CREATE TABLE b (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, n INT)
 --> classic    | 0,0,0 | schema ×3
 --> postgres   | 0,0,0 | schema ×3
---> connection | CREATE TABLE,CREATE TABLE,CREATE TABLE | lock(exclusive, name ×2, shared), lock(exclusive, name ×2) ×2, commit(schema)
+--> connection | CREATE TABLE,CREATE TABLE,CREATE TABLE | reserveschemaids, lock(exclusive, name ×2, shared), lock(exclusive, name ×2) ×2, commit(schema)
 INSERT INTO a SELECT g, 1 FROM generate_series(1, 50) g
---> classic    | TOO_MANY_ROWS | nothing
+--> classic    | 50 | lock(shared), lock(exclusive), lock(layer), stagelayer, commit(layer)
 --> postgres   | 50 | lock(shared), lock(exclusive), lock(layer), stagelayer, commit(layer)
---> connection | INSERT 0 50 | lock(shared), lock(exclusive), lock(privateTable), stage ×7, commit(schema, privateTable)
+--> connection | INSERT 0 50 | lock(shared), lock(exclusive), lock(privateTable), stage ×6, commit(schema, privateTable)
 COPY b FROM STDIN -- 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61
 --> classic    | NOT_SUPPORTED | nothing
 --> postgres   | NOT_SUPPORTED | nothing
---> connection | COPY 22 | lock(exclusive), lock(privateTable), stage ×2, commit(schema, privateTable)
+--> connection | COPY 22 | lock(exclusive), lock(privateTable), stage ×3, commit(schema, privateTable)
 BEGIN; INSERT INTO c SELECT g, 1 FROM generate_series(1, 50) g; SAVEPOINT s; UPDATE c SET n = 0; ROLLBACK TO s; COMMIT
 --> classic    | NOT_SUPPORTED | nothing
 --> postgres   | NOT_SUPPORTED | nothing
---> connection | 0A000 | lock(shared), lock(exclusive), lock(privateTable), stage ×10
+--> connection | BEGIN,INSERT 0 50,SAVEPOINT,UPDATE 50,ROLLBACK,COMMIT | lock(shared), lock(exclusive), lock(privateTable), stage ×6, commit(schema, privateTable)
 ROLLBACK
 --> classic    | NO_TRANSACTION | nothing
 --> postgres   | NO_TRANSACTION | nothing
@@ -196,7 +196,7 @@ ROLLBACK
 
 -- Batches.
 SET wide_statements = 'batches'; INSERT INTO u SELECT g FROM generate_series(400, 429) g
---> classic    | TOO_MANY_ROWS | nothing
+--> classic    | 0,30 | write(insert 20), write(insert 10)
 --> postgres   | 0,30 | write(insert 20), write(insert 10)
 --> connection | SET,INSERT 0 30 | write(insert 20), write(insert 10)
 SET wide_statements = 'batches'; DELETE FROM u RETURNING id
@@ -204,7 +204,7 @@ SET wide_statements = 'batches'; DELETE FROM u RETURNING id
 --> postgres   | NOT_SUPPORTED | nothing
 --> connection | 0A000 | nothing
 SET wide_statements = 'batches'; DELETE FROM u WHERE id > 0
---> classic    | 0,33 | write(delete 20), write(delete 13)
+--> classic    | 0,85 | write(delete 20) ×4, write(delete 5)
 --> postgres   | 0,85 | write(delete 20) ×4, write(delete 5)
 --> connection | SET,DELETE 85 | write(delete 20) ×4, write(delete 5)
 SET wide_statements = 'batches'; COPY u FROM STDIN -- 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61

@@ -112,12 +112,12 @@ CREATE TABLE child (id INT PRIMARY KEY, parent INT REFERENCES t ON DELETE CASCAD
 --> connection | CREATE TABLE | schema
 INSERT INTO child SELECT g, 1 + g % 2 FROM generate_series(1, 50) g
 --> postgres   | 50 | lock(shared), lock(exclusive), lock(row ×2, shared), lock(layer), stagelayer, commit(layer)
---> connection | INSERT 0 50 | lock(shared), lock(exclusive ×2), lock(privateTable), stage ×7, commit(schema, privateTable)
+--> connection | INSERT 0 50 | lock(shared), lock(exclusive ×2), lock(privateTable), stage ×6, commit(schema, privateTable)
 INSERT INTO child VALUES (99, 999)
 --> postgres   | ORPHAN_ROW | write(insert 1)
 --> connection | 23503 | write(insert 1)
 DELETE FROM t WHERE id = 1
---> postgres   | 1 | write(delete 1), lock(row, shared ×2), lock(shared), lock(row), lock(shared), lock(row ×4) ×6, lock(row), commit(reads ×2, 1 rows, 25 rows)
+--> postgres   | 1 | write(delete 1), lock(shared), lock(row), lock(shared), lock(row ×4) ×6, lock(row), commit(reads ×2, 1 rows, 25 rows)
 --> connection | DELETE 1 | write(delete 1), lock(shared), lock(row), lock(shared), lock(row ×4) ×6, lock(row), commit(1 rows, 25 rows)
 
 -- Partitions.
@@ -141,7 +141,7 @@ INSERT INTO p VALUES (200, 0)
 --> connection | 23514 | lock(shared)
 INSERT INTO p SELECT g, g FROM generate_series(70, 130) g WHERE g <> 102
 --> postgres   | 60 | lock(shared) ×2, lock(exclusive), lock(shared), lock(exclusive), lock(layer), stagelayer, commit(30 rows, layer)
---> connection | INSERT 0 60 | lock(exclusive), lock(privateTable), lock(exclusive), lock(privateTable), lock(exclusive), lock(privateTable), stage ×8, commit(schema, privateTable ×3)
+--> connection | INSERT 0 60 | lock(shared) ×2, lock(exclusive), lock(shared), lock(exclusive), lock(layer), stagelayer, commit(30 rows, layer)
 UPDATE p SET n = 0 WHERE id = 1
 --> postgres   | 1 | lock(row, shared ×2), commit(reads ×2, 1 rows)
 --> connection | UPDATE 1 | lock(row, shared ×2), commit(1 rows)
@@ -169,11 +169,11 @@ BEGIN; CREATE UNIQUE INDEX child_both ON child (parent, id); ALTER TABLE child A
 --> postgres   | 0,0,0,0 | lock(exclusive, name), buildindex ×2, commit(schema)
 --> connection | BEGIN,CREATE INDEX,ALTER TABLE,COMMIT | lock(exclusive, name), buildindex ×2, commit(schema)
 BEGIN; ALTER TABLE t ALTER n TYPE TEXT; COMMIT
---> postgres   | 0,0,0 | lock(exclusive, shared), lock(exclusive), reserveschemaids, lock(privateTable), stage ×2, commit(schema, privateTable)
---> connection | BEGIN,ALTER TABLE,COMMIT | lock(exclusive, shared), lock(exclusive), reserveschemaids, lock(privateTable), stage ×2, commit(schema, privateTable)
+--> postgres   | 0,0,0 | lock(exclusive, shared), lock(exclusive), reserveschemaids, lock(privateTable), stage ×3, commit(schema, privateTable)
+--> connection | BEGIN,ALTER TABLE,COMMIT | lock(exclusive, shared), lock(exclusive), reserveschemaids, lock(privateTable), stage ×3, commit(schema, privateTable)
 CREATE TABLE copied AS SELECT * FROM t
---> postgres   | 28 | lock(exclusive, name, shared), lock(privateTable), stage ×5, commit(schema, privateTable)
---> connection | SELECT 28 | lock(exclusive, name, shared), lock(privateTable), stage ×5, commit(schema, privateTable)
+--> postgres   | 28 | lock(exclusive, name, shared), lock(exclusive), lock(privateTable), stage ×4, commit(schema, privateTable)
+--> connection | SELECT 28 | lock(exclusive, name, shared), lock(exclusive), lock(privateTable), stage ×4, commit(schema, privateTable)
 CREATE MATERIALIZED VIEW counted AS SELECT parent, count(*) FROM child GROUP BY parent
 --> postgres   | 1 | lock(exclusive, name, shared ×2), commit(schema, 1 rows)
 --> connection | SELECT 1 | lock(exclusive, name, shared ×2), commit(schema, 1 rows)
@@ -190,7 +190,7 @@ CREATE TABLE notes (id INT PRIMARY KEY, tenant INT)
 --> connection | CREATE TABLE | schema
 INSERT INTO notes SELECT g, g % 2 FROM generate_series(1, 60) g
 --> postgres   | 60 | lock(shared), lock(exclusive), lock(layer), stagelayer, commit(layer)
---> connection | INSERT 0 60 | lock(shared), lock(exclusive), lock(privateTable), stage ×8, commit(schema, privateTable)
+--> connection | INSERT 0 60 | lock(shared), lock(exclusive), lock(privateTable), stage ×7, commit(schema, privateTable)
 CREATE ROLE reader
 --> postgres   | 0 | schema
 --> connection | CREATE ROLE | schema

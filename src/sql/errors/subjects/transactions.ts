@@ -98,19 +98,6 @@ export const transactionErrors = {
     text: 'the open transactions of {0} need more than {1} bytes of memory in total (limit {2})',
     hint: 'try again later, or end the idle transactions that pg_stat_activity shows',
   },
-  TOO_LARGE_TO_COPY: {
-    number: 1660,
-    state: '54000',
-    text: 'changing so many rows or GIN tokens in one transaction copies the table "{0}", which has more than {1} rows (limit sqlCopiedRows)',
-    hint: "commit fewer rows at a time, as SET wide_statements = 'batches' does outside a transaction, or allow the copy, which blocks other writers, by starting with: BEGIN; LOCK TABLE {2}",
-    isStatementLevel: true,
-  },
-  SAVEPOINT_STAGED: {
-    number: 1661,
-    state: '0A000',
-    text: 'rolling back to this savepoint is not supported, because a large transaction has stored rows since',
-    hint: 'roll back the whole transaction, or to a savepoint from before it became large',
-  },
   CROSS_GROUP: {
     number: 2050,
     state: '0A000',

@@ -180,7 +180,7 @@ export const writeErrors = {
   NESTED_LARGE_WRITE: {
     number: 2161,
     state: '54000',
-    text: 'a function or BEFORE trigger cannot write to table "{0}" while a large statement is changing it',
-    hint: 'use an AFTER trigger, or change at most {1} rows per statement',
+    text: 'a function cannot write to table "{0}" while that table is being altered',
+    hint: 'call the function in a separate statement',
   },
 } as const satisfies SqlErrorSpecs

@@ -8,7 +8,7 @@
 import { clusterError, type SqlRunResult } from '../../../api/sql.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Random } from '../../../lib/random.ts'
-import { LayerStager } from '../../../query/write-sets/layers/layer-stager.ts'
+import { LayerStager } from '../../../query/transaction/layer/layer-stager.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import { intercept, undoAll } from '../../patch.ts'
 import { pick } from '../../random-choice.ts'

@@ -1,6 +1,6 @@
 /** SessionScript: the random transactions of one connection, and the checks of what they read. */
 
-import type { Isolation } from '../../../query/transactions/transaction.ts'
+import type { Isolation } from '../../../query/transaction/state/transaction.ts'
 import type { SeededChoices } from '../../random-choice.ts'
 import { check } from '../violation.ts'
 import type { ClientWorld } from '../workload.ts'
@@ -35,7 +35,6 @@ export interface SessionScriptDeps {
 }
 
 const [DEADLOCK, NOT_SERIALIZABLE, LOCK_BUSY] = ['40P01', '40001', '55P03']
-const SAVEPOINT_STAGED = '0A000'
 const MOST_TRANSACTIONS = 12
 
 type Work = () => ClientScript
@@ -182,7 +181,7 @@ export class SessionScript {
     } catch (error) {
       if (!(error instanceof StatementFailed)) throw error
     }
-    yield { text: 'ROLLBACK TO s', mayFail: this.#mix.loads > 0 ? [SAVEPOINT_STAGED] : [] }
+    yield { text: 'ROLLBACK TO s' }
     Object.assign(this.#attempt, before)
     this.#oracle.count('savepoint rollbacks')
     if (this.#choices.chance(60)) yield* work()

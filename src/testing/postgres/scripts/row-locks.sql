@@ -1,4 +1,4 @@
--- Locking clauses in one session. query/writes/query-write.test.ts has those that wait.
+-- Locking clauses in one session. query/write/operators.test.ts has those that wait.
 CREATE TABLE queues (id int PRIMARY KEY, name text);
 CREATE TABLE jobs (id int PRIMARY KEY, queue int, state text, priority int);
 CREATE TABLE notes (body text);

@@ -1,0 +1,457 @@
+/**
+ * LocalRun (P11, P15): runs one piece of a transaction's work at the gateway node, through the code that applies write
+ * plans. An attempt only reveals which sequence values and locks the work needs. It is repeated until it has all of
+ * them, and only that last attempt counts, whether it succeeds or fails. A small attempt whose inputs have not
+ * changed meanwhile stands for its own repetition (O15).
+ */
+
+import { errorOf, StatementFailure } from '../../api/command-error.ts'
+import { localRead } from '../../engine/commands/local-read.ts'
+import type { CommandContext } from '../../engine/context.ts'
+import { readConflicts } from '../../engine/locks/lock-codec.ts'
+import {
+  LOCK_KINDS,
+  type LockCheck,
+  type LockRequest,
+  modeCovers,
+  objectLock,
+  ownerLockOf,
+  rowLock,
+} from '../../engine/locks/lock-request.ts'
+import { CommandAborted } from '../../engine/state/abort.ts'
+import { hasProvisionalKey, LOCAL_RUN, PrivateContext } from '../../engine/write-plans/private-context.ts'
+import { currentTransactionId, type WriteContext } from '../../engine/write-plans/write-context.ts'
+import type { WrittenRecords } from '../../engine/write-plans/write-set.ts'
+import { must } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import { STEP_COST } from '../../sql/functions/costs.ts'
+import { type TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
+import { encodeObject } from '../../sql/schema/object-codec.ts'
+import { afterDraw, noteDrawn } from '../../sql/schema/sequence-counter.ts'
+import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
+import type { TransactionCall } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
+import { statementMicrosOf } from '../gateway-times.ts'
+import type { QueryHost } from '../host.ts'
+import type { Holder } from '../locks/holder.ts'
+import { refuseRestart } from '../runtime/attempt-loop.ts'
+import { wait } from '../runtime/driver.ts'
+import { asFinal, type FailedOutcome, failed, Restart } from '../runtime/outcome.ts'
+import { needsRecentGrants, type ReadDeps } from '../scans/reads.ts'
+import {
+  drawValues,
+  drawWithLocks,
+  keepsSequenceLocks,
+  mayDrawWithLocks,
+  sequenceLocks,
+} from '../sequences/draw-values.ts'
+import { pendingDrawsOf } from '../sequences/pending-draws.ts'
+import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
+import { holderOf } from '../session/session-holder.ts'
+import { execute, lock, takeTransactionId, unlessBusy } from '../waits.ts'
+import type { TransactionState } from './state/transaction.ts'
+
+/** O15: the memory of an attempt that is kept, which is too little to be counted. */
+export const KEPT_BYTES = 32 * 1024
+/** O15: only short transactions draw with their locks, because a wrong prediction sends all requests twice. */
+const DRAWING_LOCKS_MAX = 256
+const NOT_RESERVED: ReadonlyMap<number, Reservation> = new Map()
+
+/** May run many times, and must have no effect outside `context`. It throws SqlFailure, and passes all else on. */
+export type LocalWork<T> = (context: PrivateContext, statement: StatementContext) => T
+
+/** What an attempt would end with. 'again' means that a table's definition has changed since planning. */
+type LocalOutcome<T> =
+  { readonly kind: 'done'; readonly value: T } | { readonly kind: 'again' } | FailedOutcome
+
+interface LocalRunOptions<T> extends ReadDeps {
+  readonly call: TransactionCall
+  readonly work: LocalWork<T>
+  /** The statement has already passed a read barrier. */
+  readonly isFresh: boolean
+  /**
+   * The most memory that a reused attempt may have. It must be null if the work depends on anything that can change,
+   * except for the schema and the records that it reads.
+   */
+  readonly keptBytes: number | null
+}
+
+interface LocalAttempt<T> {
+  readonly outcome: LocalOutcome<T>
+  readonly context: PrivateContext
+  readonly locks: NeededLocks
+  readonly sequences: TentativeSequences
+  readonly state: TransactionState
+  readonly catalog: Definitions
+  /** Its changes, if it may be reused. */
+  readonly records: WrittenRecords | null
+}
+
+/** What follows an attempt. It never refers to the attempt, whose rows must not stay in memory during a wait (Q11). */
+type NextStep<T> =
+  | { readonly kind: 'return'; readonly value: T }
+  | { readonly kind: 'acquire'; readonly missing: Pauses }
+  | { readonly kind: 'read barrier' }
+
+/**
+ * Runs `work`, and adds its changes to the write set of the call's transaction. Throws StatementFailure, or Restart if
+ * a table's definition has changed since the statement was planned.
+ */
+export function* runLocally<T>(
+  call: TransactionCall,
+  work: LocalWork<T>,
+  isFresh = false,
+  keptBytes: number | null = null,
+): Pauses<T> {
+  const { transaction } = call
+  const { host, reads } = transaction
+  try {
+    return yield* new LocalRun({ host, reads, call, work, isFresh, keptBytes }).run()
+  } catch (thrown) {
+    // Planning again would use the same outdated schema.
+    throw asFinal(
+      transaction.snapshot === null ? thrown : refuseRestart(thrown, 'CONCURRENT_UPDATE', ['schema change']),
+    )
+  }
+}
+
+export class LocalRun<T> {
+  readonly options: LocalRunOptions<T>
+  readonly #holder: Holder
+  readonly #commandBefore: number
+  readonly #times: GatewayContext
+  #isFresh: boolean
+  #taken: readonly LockRequest[] = []
+  #reserved: ReadonlyMap<number, Reservation> = NOT_RESERVED
+  #draws: readonly SequenceDraw[] = []
+  #hasPredicted = false
+  /** An expression of the last attempt has evaluated to the transaction's id. */
+  #hasShownId = false
+  #kept: LocalAttempt<T> | null = null
+  /** Each attempt gets the same generated values, because keys that it has locked may consist of them. */
+  readonly #ids: number[] = []
+  readonly #uniqueBytes: Buffer[] = []
+  readonly #ticks: number[] = []
+
+  constructor(options: LocalRunOptions<T>) {
+    const { host, call } = options
+    this.options = options
+    this.#holder = holderOf(host, call.session)
+    this.#commandBefore = this.#holder.lastCommand
+    this.#times = new GatewayContext(host, call)
+    this.#isFresh =
+      options.isFresh || (call.control.statement.outer?.isFresh === true && host === host.hosts.meta)
+  }
+
+  *run(): Pauses<T> {
+    const { reads, call } = this.options
+    if (!reads.ids.isPrepared) yield* reads.ids.prepare(call.options)
+    for (let needsBarrier = false; ;) {
+      if (call.control.failure !== null) throw call.control.failure
+      const next: NextStep<T> = yield* this.#tryOnce(needsBarrier)
+      if (next.kind === 'return') return next.value
+      if (next.kind === 'acquire') yield* next.missing
+      needsBarrier = next.kind === 'read barrier'
+    }
+  }
+
+  *#tryOnce(needsBarrier: boolean): Pauses<NextStep<T>> {
+    const { host, call } = this.options
+    let made: LocalAttempt<T> | null = null
+    const command = localRead(LOCAL_RUN, (base) => {
+      made = this.#reuse(base) ?? this.#attempt(base)
+    })
+    yield* execute(host.group, command, {
+      ...call.options,
+      consistency: needsBarrier ? 'linearizable' : 'stale',
+    })
+    this.#isFresh ||= needsBarrier
+    const attempt = must<LocalAttempt<T>>(made, 'attempt of a local run')
+    const { outcome, context, locks, sequences, records } = attempt
+    if (outcome.kind === 'again') throw new Restart('schema')
+    if (call.session.isReadOnly && !sequences.areTemporary)
+      throw new SqlFailure('READ_ONLY', ['nextval() or setval()'])
+    if (records !== null) this.#kept = attempt
+    const missing = this.#acquisitionFor(attempt)
+    if (missing !== null) return { kind: 'acquire', missing }
+    const mayMissRevoke = this.#holder.lastCommand === this.#commandBefore && needsRecentGrants(call)
+    if (!this.#isFresh && (mayMissRevoke || !locks.protect(context.storedReads)))
+      return { kind: 'read barrier' }
+
+    this.#kept = null
+    for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
+    if (outcome.kind === 'error') throw new StatementFailure(outcome.error)
+    call.transaction.keep(
+      records ?? context.finish(),
+      context.tables.definitions,
+      context.entries,
+      context.meter,
+    )
+    const unneeded = this.#taken.filter((request) =>
+      locks.isUnneeded(request, (key) => context.hasFound(key)),
+    )
+    if (unneeded.length > 0) yield* wait((done) => this.#holder.releaseUnneeded(unneeded, done))
+    return { kind: 'return', value: outcome.value }
+  }
+
+  #reuse(base: CommandContext): LocalAttempt<T> | null {
+    const { host, call } = this.options
+    const kept = this.#kept
+    this.#kept = null
+    if (kept?.state !== call.transaction.state || kept.catalog !== host.hosts.tables.definitions) return null
+    if (!kept.sequences.isCoveredBy(this.#reserved) || !kept.context.hasCurrentReads(base)) return null
+    if (kept.context.lacksTransactionId) {
+      if (this.#hasShownId || call.transaction.id === 0) return null
+      kept.context.fillXmin(call.transaction.id)
+    }
+    kept.locks.removeGranted()
+    return kept
+  }
+
+  #attempt(base: CommandContext): LocalAttempt<T> {
+    const { host, call, work, keptBytes } = this.options
+    const state = call.transaction.privateState(
+      (table) => call.control.statement.isOuterTarget(table),
+      call.session.isReplica,
+    )
+    const locks = new NeededLocks(this.#holder, state.definitions)
+    const context = new PrivateContext(base, state, locks)
+    // The statement has been authorized, and a column's default needs no privilege on its sequence.
+    const sequences = new TentativeSequences(
+      call.transaction.schema.newest,
+      (sequence) =>
+        this.#reserved.get(sequence.oid)?.start ??
+        pendingDrawsOf(host).predict(sequence, call.tables.sequences.counterOf(sequence)),
+    )
+    let outcome: LocalOutcome<T>
+    this.#hasShownId = false
+    try {
+      outcome = { kind: 'done', value: work(context, this.#statementContext(context, sequences)) }
+    } catch (thrown) {
+      if (base.rows.miss !== null) throw thrown
+      outcome = failureOfAttempt(host, thrown, locks)
+    }
+    const isKept =
+      keptBytes !== null &&
+      outcome.kind === 'done' &&
+      !locks.hasAffectedAttempt &&
+      state.snapshot === null &&
+      base.meter.heldBytes <= keptBytes
+    const records = isKept ? context.finish() : null
+    const catalog = host.hosts.tables.definitions
+    return { outcome, context, locks, sequences, state: call.transaction.state, catalog, records }
+  }
+
+  #statementContext(context: WriteContext, sequences: TentativeSequences): StatementContext {
+    const { host, reads, call } = this.options
+    const { meter } = context
+    return {
+      nowMicros: this.#times.nowMicros,
+      statementMicros: statementMicrosOf(host, call.session),
+      takeClockMicros: replaying(this.#ticks, () => this.#times.takeClockMicros()),
+      user: call.actor.user,
+      version: '',
+      isReplicated: true,
+      clusterVersion: call.environment.clusterVersion,
+      meter,
+      sequences,
+      transactionId: () => {
+        this.#hasShownId = true
+        return currentTransactionId(context)
+      },
+      snowflakeId: replaying(this.#ids, () => reads.ids.take()),
+      uniqueBytes: replaying(this.#uniqueBytes, () => reads.ids.uniqueBytes()),
+      spend: (steps) => meter.charge(STEP_COST * steps),
+    }
+  }
+
+  /** The wait, not yet started, for the id, sequence values or locks that the attempt has lacked, or else null. */
+  #acquisitionFor({ context, locks, sequences }: LocalAttempt<T>): Pauses | null {
+    const { call } = this.options
+    // The keys that it would lock may consist of the id.
+    if (context.lacksTransactionId && this.#hasShownId) return takeTransactionId(this.#holder, call)
+    const { draws } = sequences
+    const drawLocks = draws.length > 0 && keepsSequenceLocks(call) ? sequenceLocks(call, draws) : []
+    for (const request of drawLocks) locks.require(request)
+    const missing = [...locks.missing.values()]
+    const objects = missing.filter(isOnObject)
+    if (!sequences.isCoveredBy(this.#reserved)) {
+      // Whoever has locked a table or sequence may be about to set the counter.
+      this.#reserved = NOT_RESERVED
+      if (objects.some((request) => this.#holder.isBlocked(request))) return this.#lock(objects)
+      const hasFewLocks = missing.length > 0 && this.#holder.lockCount + missing.length <= DRAWING_LOCKS_MAX
+      if (this.#hasPredicted || !hasFewLocks || !mayDrawWithLocks(call)) return this.#draw(draws)
+      return this.#drawWithLocks(sequences.predictedDraws, objectsFirst(missing))
+    }
+    if (objects.length > 0 && drawLocks.length > 0) return this.#lockAfterDraw(objects, missing)
+    if (missing.length > 0) return this.#lock(missing)
+    return context.lacksTransactionId ? takeTransactionId(this.#holder, call) : null
+  }
+
+  *#draw(draws: readonly SequenceDraw[]): Pauses {
+    this.#draws = draws
+    this.#kept = null
+    this.#reserved = (yield* drawValues(this.options.call, draws)).reserved
+  }
+
+  *#drawWithLocks(draws: readonly SequenceDraw[], requests: readonly LockRequest[]): Pauses {
+    this.#draws = draws
+    this.#hasPredicted = true
+    this.#noteRequested(requests)
+    this.#reserved = yield* drawWithLocks(this.options.call, draws, requests)
+  }
+
+  #lock(requests: readonly LockRequest[]): Pauses {
+    this.#noteRequested(requests)
+    const { options, control, actor } = this.options.call
+    const onQueued = (): void => {
+      this.#kept = null
+    }
+    return lock(this.#holder, { options, control, actor, onQueued }, requests)
+  }
+
+  /**
+   * Values are drawn before the locks are taken, which saves a command. Whoever gets a table or sequence first may set
+   * the counter back, so the run waits for those with neither the values nor locks on the keys that they form.
+   */
+  *#lockAfterDraw(objects: readonly LockRequest[], requests: readonly LockRequest[]): Pauses {
+    this.#noteRequested(requests)
+    const hasAll = yield* unlessBusy(lock(this.#holder, this.options.call, objectsFirst(requests), 'nowait'))
+    const mustWait = !hasAll && !objects.every((request) => this.#holder.holds(request))
+    if (mustWait || !this.#draws.every((draw) => this.#isStillReserved(draw))) this.#reserved = NOT_RESERVED
+    if (mustWait) yield* this.#lock(objects)
+  }
+
+  /** A lock command passes through the log, so it also serves as a read barrier. */
+  #noteRequested(requests: readonly LockRequest[]): void {
+    this.#isFresh = true
+    this.#taken = this.#taken.concat(requests)
+  }
+
+  /** False if the sequence has been altered or set back since the draw. */
+  #isStillReserved(draw: SequenceDraw): boolean {
+    const { call } = this.options
+    const sequence = call.transaction.privateState().definitions.objectByOid(draw.oid)
+    const start = this.#reserved.get(draw.oid)?.start
+    if (!start || sequence?.kind !== 'sequence' || !encodeObject(sequence).equals(draw.definition))
+      return false
+    const { value, isCalled } = call.tables.sequences.counterOf(sequence)
+    const lead = (value - afterDraw(sequence, start, draw).value) * sequence.increment
+    return sequence.isCyclic || lead > 0n || (lead === 0n && isCalled)
+  }
+}
+
+function failureOfAttempt(host: QueryHost, thrown: unknown, locks: NeededLocks): LocalOutcome<never> {
+  if (!(thrown instanceof CommandAborted))
+    return { kind: 'error', error: errorOf(host, asSqlFailure(thrown)) }
+  const [merge] = readConflicts(thrown.reply) ?? []
+  if (merge === undefined) return { kind: 'again' }
+  // L7: the attempt has read a keyspace that is being merged. It lacks that lock, so its error does not count.
+  locks.require(merge)
+  return failed(new SqlFailure('LOCKS_LOST'))
+}
+
+function isOnObject({ mode }: LockRequest): boolean {
+  return mode === 'shared'
+}
+
+function objectsFirst(requests: readonly LockRequest[]): readonly LockRequest[] {
+  const ordered = requests.filter(isOnObject)
+  for (const request of requests) if (!isOnObject(request)) ordered.push(request)
+  return ordered
+}
+
+/** Returns the values of `tape` from its start, and then new ones, which it adds. */
+function replaying<T>(tape: T[], make: () => T): () => T {
+  let at = 0
+  return () => {
+    if (at === tape.length) tape.push(make())
+    return tape[at++] as T
+  }
+}
+
+/** NeededLocks (P13): collects the locks that one attempt of a local run needs, and those of them that it lacks. */
+export class NeededLocks implements LockCheck {
+  readonly isChecking = true
+  /** By name, in the order in which they were first needed. */
+  missing = new Map<ByteString, LockRequest>()
+  readonly #required = new Set<ByteString>()
+  #momentary: Set<ByteString> | null = null
+  readonly #holder: Holder
+  readonly #definitions: Definitions
+  #hasSkippedWork = false
+
+  constructor(holder: Holder, definitions: Definitions) {
+    this.#holder = holder
+    this.#definitions = definitions
+  }
+
+  get isMissingSome(): boolean {
+    this.#hasSkippedWork ||= this.missing.size > 0
+    return this.missing.size > 0
+  }
+
+  /** O15: whether the attempt could have gone differently with other grants. */
+  get hasAffectedAttempt(): boolean {
+    return this.#hasSkippedWork || this.#momentary !== null
+  }
+
+  removeGranted(): void {
+    const requests = this.missing.values()
+    this.missing = new Map()
+    for (const request of requests) if (!this.#holder.holds(request)) this.missing.set(request.name, request)
+  }
+
+  require(request: LockRequest, isMomentary = false): void {
+    const { name, mode } = request
+    const owner = this.#holder.group.state.locks.hasOwnerLocks ? ownerLockOf(request) : null
+    if (owner !== null) this.require(owner)
+    if (isMomentary) this.#momentary = (this.#momentary ?? new Set<ByteString>()).add(name)
+    else this.#required.add(name)
+    const known = this.missing.get(name)
+    if (known !== undefined && modeCovers(known.mode, mode)) return
+    if (name.startsWith(LOCK_KINDS.row) && this.#isPrivate(name.slice(1))) return
+    if (this.#holder.holds(request) || (isMomentary && !this.#holder.isBlocked(request))) return
+    this.missing.set(name, request)
+  }
+
+  coversRows(keyspace: TableKeyspace): boolean {
+    return this.#holder.escalation.covers(rowLock(keyspace.row(''), 'update'))
+  }
+
+  requireIfFree(requests: readonly LockRequest[]): void {
+    if (!requests.some((request) => this.#holder.isBlocked(request)))
+      for (const request of requests) this.require(request)
+  }
+
+  /** Whether locks keep all these keys from changing, so that a lagging node has read their newest versions. */
+  protect(keys: Iterable<ByteString> | null): boolean {
+    if (keys === null) return false
+    for (const key of keys) {
+      const lock = rowLock(key, 'share')
+      if (!this.#required.has(lock.name) && !this.#holder.holds(lock) && !this.#isPrivate(key)) return false
+    }
+    return true
+  }
+
+  /**
+   * Whether a lock that an earlier attempt took can go. As in PostgreSQL, a row that no longer matches stays locked,
+   * but not one that has disappeared or that was only a duplicate.
+   */
+  isUnneeded({ name }: LockRequest, exists: (storageKey: ByteString) => boolean): boolean {
+    if (!name.startsWith(LOCK_KINDS.row) || this.#required.has(name)) return false
+    return this.#momentary?.has(name) || !exists(name.slice(1))
+  }
+
+  /** No other session can lock or change a new row's hidden key, or a table that this one has locked exclusively. */
+  #isPrivate(storageKey: ByteString): boolean {
+    const table = this.#definitions.tableById(tableAt(storageKey))
+    if (table?.oid === undefined) return false
+    return hasProvisionalKey(table, storageKey) || this.#holder.holds(objectLock(table.oid, 'exclusive'))
+  }
+}

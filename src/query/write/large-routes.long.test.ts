@@ -1,0 +1,420 @@
+/** Large statements (L2, L4, L15): their routes and locks, and how they overlap other sessions and an upgrade. */
+
+import assert from 'node:assert/strict'
+import { after, test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
+import { clusterError } from '../../api/sql.ts'
+import { Rows } from '../../engine/state/rows.ts'
+import { KeyLookups } from '../../engine/write-plans/key-lookups.ts'
+import { TableRows } from '../../engine/write-plans/table-rows.ts'
+import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
+import { intercept } from '../../testing/patch.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
+import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
+import { fieldsOf } from '../../testing/postgres/wire-client.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { Holder } from '../locks/holder.ts'
+
+after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 100, sqlHolderLocks: 200 }))
+
+const TABLE = 'CREATE TABLE t (id int PRIMARY KEY, v int DEFAULT 0)'
+const insert = (first: number, last: number): string =>
+  `INSERT INTO t SELECT generate_series(${first}, ${last})`
+const CHILDREN = [
+  'CREATE TABLE c (id int PRIMARY KEY, t int REFERENCES t ON DELETE CASCADE)',
+  'INSERT INTO c SELECT n, 1 FROM generate_series(1, 300) n',
+]
+const TABLE_LOCKS =
+  "SELECT relation::regclass FROM pg_locks WHERE locktype = 'relation' AND mode NOT LIKE 'Row%'"
+const KEY = { key: Buffer.from('k'), fingerprint: Buffer.from('f') }
+
+/** The cells of the last result, or the SQLSTATE of the first error. */
+async function run(session: Pick<LocalSession, 'query'>, ...statements: string[]): Promise<string> {
+  let cells = ''
+  for (const sql of statements) {
+    const answer = await session.query(sql)
+    if ('error' in answer) return `${answer.error.C}`
+    cells = answer.rows.flat().join()
+  }
+  return cells
+}
+
+async function open(...setup: string[]): Promise<[LocalSession, LocalSession]> {
+  const a = new LocalSession()
+  assert.equal(await run(a, TABLE, insert(1, 300), ...setup), '')
+  return [a, new LocalSession(a.node, { processId: 2 })]
+}
+
+async function untilWaiting({ node }: LocalSession, count = 1): Promise<void> {
+  while (node.executor.engine.locks.stats.waiters < count) await setImmediate()
+}
+
+/** The write plans that `work` sends to the replicas. */
+async function plansOf({ node: { executor } }: LocalSession, work: () => Promise<unknown>): Promise<number> {
+  executor.isRecording = true
+  executor.seen.length = 0
+  await work()
+  return executor.seen.filter(({ command }) => /changerows|deleterows|once$/.test(command.spec.name)).length
+}
+
+test('L2: a statement locks its rows up to the limit, and its table instead of more', async () => {
+  const [a, b] = await open()
+  const { locks } = a.node.executor.engine
+  assert.equal(await run(a, 'BEGIN', 'UPDATE t SET v = 1 WHERE id <= 100', TABLE_LOCKS), '')
+  assert.equal(await run(b, 'UPDATE t SET v = 1 WHERE id = 101'), '')
+  for (const sql of ['UPDATE t SET v = 2', 'DELETE FROM t', insert(301, 500)]) {
+    assert.equal(await run(a, 'ROLLBACK', 'BEGIN', sql, TABLE_LOCKS), 't')
+    assert.ok(locks.stats.grants <= 2, sql)
+  }
+})
+
+test('L2: a statement that turns large sees what others have committed since its snapshot', async () => {
+  const [a, b] = await open()
+  await run(b, 'BEGIN', 'UPDATE t SET v = 10 WHERE id = 290', 'DELETE FROM t WHERE id = 291')
+  // With a session lock, it cannot start again.
+  const update = run(a, 'SELECT pg_advisory_lock(1)', 'UPDATE t SET v = v + n FROM (VALUES (1)) one (n)')
+  await untilWaiting(a)
+  assert.equal(await run(b, 'COMMIT'), '')
+  assert.equal(await update, '')
+  assert.equal(await run(a, 'SELECT count(*), sum(v) FROM t'), '299,309')
+})
+
+test('L2: large statements on one table take turns', async () => {
+  const [a, b] = await open('BEGIN', insert(0, 0))
+  const statements = [
+    'UPDATE t SET v = v + 1',
+    'UPDATE t SET v = v + n FROM (VALUES (1)) one (n)',
+    insert(301, 600),
+  ]
+  const writes = [...statements, insert(601, 900)].map((sql, at) =>
+    run(new LocalSession(a.node, { processId: 3 + at }), sql),
+  )
+  await untilWaiting(a, 4)
+  await run(a, 'COMMIT')
+  assert.deepEqual(await Promise.all(writes), ['', '', '', ''])
+  assert.equal(await run(b, 'SELECT count(*), sum(v) FILTER (WHERE id BETWEEN 1 AND 300) FROM t'), '901,600')
+})
+
+test('L2: under repeatable read, a large statement fails on a row that has changed', async () => {
+  const [a, b] = await open('BEGIN ISOLATION LEVEL REPEATABLE READ', 'SELECT FROM t')
+  await run(b, 'UPDATE t SET v = 1 WHERE id = 290')
+  assert.equal(await run(a, 'SAVEPOINT s', 'UPDATE t SET v = 2'), '40001')
+  assert.equal(
+    await run(a, 'ROLLBACK TO s', 'UPDATE t SET v = 2 WHERE id <> 290', 'COMMIT', 'SELECT sum(v) FROM t'),
+    '599',
+  )
+})
+
+test('L2: a statement can be canceled between its batches', async (t) => {
+  const [a] = await open(...CHILDREN)
+  const connection = await a.connection()
+  const { change } = TableRows.prototype
+  const runs = t.mock.method(
+    TableRows.prototype,
+    'change',
+    function (this: TableRows, ...args: Parameters<typeof change>) {
+      if (runs.mock.callCount() === 4) connection.cancel()
+      return change.apply(this, args)
+    },
+  )
+  for (const sql of ['UPDATE t SET v = 1', 'DELETE FROM c']) {
+    runs.mock.resetCalls()
+    assert.equal(await run(a, sql), '57014')
+    assert.equal(runs.mock.callCount(), 5)
+  }
+  assert.equal(await run(a, 'SELECT sum(v), (SELECT count(*) FROM c) FROM t'), '0,300')
+})
+
+test('L2: USER tables, sources of topics and tables with policies take large statements', async () => {
+  const [a] = await open('CREATE TOPIC feed', 'ALTER TOPIC feed ADD SOURCE t ON UPDATE')
+  await a.node.rows("CREATE TABLE own (id INT PRIMARY KEY, v INT UNIQUE) WITH (TYPE = 'USER')")
+  assert.equal(
+    await run(a, 'INSERT INTO own SELECT id FROM t', 'UPDATE own SET v = id', 'SELECT count(v) FROM own'),
+    '300',
+  )
+  const secured = [
+    'CREATE ROLE r',
+    'GRANT ALL ON t TO r',
+    'GRANT CONNECT ON DATABASE postgres TO r',
+    'ALTER TABLE t ENABLE ROW LEVEL SECURITY',
+  ]
+  assert.equal(
+    await run(a, ...secured, 'CREATE POLICY p ON t USING (id > 50) WITH CHECK (v < 299)', 'SET ROLE r'),
+    '',
+  )
+  assert.equal(await run(a, 'UPDATE t SET v = id'), '42501')
+  assert.equal(await run(a, 'UPDATE t SET v = 1', 'RESET ROLE', 'SELECT sum(v) FROM t'), '250')
+  const messages = await a.query('CONSUME FROM feed FROM EARLIEST LIMIT 1000')
+  assert.equal('rows' in messages && messages.rows.length, 250)
+})
+
+test('L4: a write stays one command if its role cannot escalate where foreign keys lock rows', async (t) => {
+  t.after(lowerLimits({ sqlHolderLocks: 60 }))
+  const [a] = await open(
+    'CREATE TABLE c (id serial PRIMARY KEY, t int REFERENCES t ON DELETE CASCADE, u int REFERENCES t, v int)',
+    'INSERT INTO c SELECT -id, 300 FROM t WHERE id <= 90',
+    'CREATE ROLE of_c; GRANT ALL ON c, c_id_seq TO of_c; CREATE ROLE of_t; GRANT ALL ON t TO of_t',
+    'GRANT CONNECT ON DATABASE postgres TO of_c, of_t',
+  )
+  for (const [role, sql] of [
+    ['of_c', 'INSERT INTO c SELECT 1000 + n, n, 100 + n FROM generate_series(1, 90) n'],
+    ['of_c', 'INSERT INTO c (t, u) SELECT n, 100 + n FROM generate_series(1, 90) n'],
+    ['of_c', 'UPDATE c SET t = t + 100, u = u + 100 WHERE id > 1000'],
+    ['of_t', 'DELETE FROM t WHERE id = 300'],
+  ] as const)
+    assert.equal(await run(a, `SET ROLE ${role}`, sql), '', sql)
+  assert.equal(await run(a, 'RESET ROLE', 'SELECT count(*), max(u) FROM c'), '180,290')
+  await run(a, 'SET ROLE of_c')
+  assert.equal(await run(a, 'BEGIN; UPDATE c SET id = id + 1000 WHERE id > 1000; COMMIT'), '')
+  assert.equal(await plansOf(a, () => run(a, 'UPDATE c SET v = 1 WHERE id BETWEEN 1 AND 55')), 0)
+  assert.equal(await run(a, 'SELECT sum(v) FROM c'), '55')
+})
+
+test('L4: a statement that fits into one command goes back to it after a deadlock or a conflict', async () => {
+  const update = 'UPDATE t SET v = v + 1 WHERE id <= 90'
+  const [a, b] = await open()
+  const c = new LocalSession(a.node, { processId: 3 })
+  await run(b, 'BEGIN', 'UPDATE t SET v = 10 WHERE id = 90')
+  await run(c, 'BEGIN', 'UPDATE t SET v = 10 WHERE id = 50')
+  const deadlocked = run(a, update)
+  await untilWaiting(a)
+  const small = run(b, 'UPDATE t SET v = 10 WHERE id = 1', 'COMMIT')
+  await untilWaiting(a, 2)
+  await run(c, 'COMMIT')
+  assert.deepEqual(await Promise.all([deadlocked, small]), ['', ''])
+
+  await run(b, 'BEGIN', 'UPDATE t SET v = v + 100 WHERE id = 90')
+  const overtaken = run(a, "SET default_transaction_isolation = 'repeatable read'", update)
+  await untilWaiting(a)
+  await run(b, 'COMMIT')
+  assert.equal(await overtaken, '')
+  assert.equal(await run(b, 'SELECT sum(v) FROM t'), '310')
+})
+
+test('L2, L13: a table that the transaction has created, loaded or rewritten takes large statements', async () => {
+  const update = 'UPDATE t SET v = v + 1 FROM (VALUES (1), (2)) twice'
+  const numbered = ['CREATE SEQUENCE s', "INSERT INTO t SELECT nextval('s') FROM generate_series(1, 300)"]
+  for (const load of [
+    [insert(1, 300)],
+    numbered,
+    [insert(1, 300), 'COMMIT', 'BEGIN', 'ALTER TABLE t ALTER id TYPE numeric'],
+  ]) {
+    const a = new LocalSession()
+    const writes = ['UPDATE t SET v = 1 WHERE id = 300', update, 'UPDATE t SET id = id + 1']
+    assert.equal(
+      await run(a, 'BEGIN', TABLE, ...load, ...writes, 'COMMIT', 'SELECT sum(v), max(id) FROM t'),
+      '301,301',
+    )
+  }
+})
+
+test('L2: wide rows are changed in smaller batches, and rewritten', async (t) => {
+  const [a] = await open('ALTER TABLE t ADD s text')
+  t.after(
+    lowerLimits({
+      sqlChangedBytes: 400_000,
+      sqlFoundBytes: 800_000,
+      queryBytes: 4_000_000,
+      sqlWriteSetBytes: 500_000,
+    }),
+  )
+  for (const sql of [
+    "UPDATE t SET s = repeat('x', 50000) WHERE id <= 40",
+    'UPDATE t SET v = 1 WHERE id <= 40',
+    'DELETE FROM t WHERE id > 40',
+  ])
+    assert.equal(await run(a, sql), '', sql)
+  const restore = lowerLimits({ sqlChangedBytes: 2_500_000, queryBytes: 20_000_000 })
+  const rewritten = await run(a, 'UPDATE t SET s = s || s', 'ALTER TABLE t ALTER v TYPE numeric USING 2 * v')
+  restore()
+  assert.equal(rewritten || (await run(a, 'SELECT sum(v), sum(length(s)) FROM t')), '80,4000000')
+  assert.equal(await run(a, 'DELETE FROM t', 'SELECT count(*) FROM t'), '0')
+})
+
+test('L2: each page of a cascade continues where the last has ended', async (t) => {
+  const [a] = await open(...CHILDREN)
+  const pages = t.mock.method(KeyLookups.prototype, 'pageOfChildren')
+  assert.equal(
+    await run(a, 'BEGIN', 'LOCK TABLE t, c', 'DELETE FROM t WHERE id = 1', 'SELECT count(*) FROM c'),
+    '0',
+  )
+  assert.deepEqual(
+    pages.mock.calls.map(({ result }) => result?.size),
+    Array(30).fill(10),
+  )
+})
+
+test('L4: a cascade that is too large for its write plan goes on in a transaction, once for its key', async () => {
+  for (const text of [
+    'DELETE FROM t WHERE id = 1',
+    'UPDATE t SET v = v + 1 WHERE id = 2; DELETE FROM t WHERE id = 1',
+  ]) {
+    const [a] = await open(...CHILDREN)
+    const send = () => a.node.answer(text, [], {}, { dialect: 'postgres', idempotency: KEY })
+    assert.equal((await send()).error, null)
+    assert.equal(await run(a, 'INSERT INTO t VALUES (1)', 'SELECT count(*) FROM c'), '0')
+    assert.equal((await send()).error, null)
+    assert.equal(await run(a, 'SELECT count(*), sum(v) FROM t'), `300,${text.startsWith('UPDATE') ? 1 : 0}`)
+  }
+})
+
+test('L4: a write plan that must search again can leave the log, although it has sent its key', async (t) => {
+  const [a, b] = await open('CREATE TABLE u (id int PRIMARY KEY)')
+  t.after(lowerLimits({ sqlChangedRows: 2_000, sqlCommitRows: 2_000, sqlLayerCost: 1e9 }))
+  const { executor } = a.node
+  const execute = executor.execute.bind(executor)
+  executor.execute = (command, ...rest) => {
+    if (!command.spec.name.endsWith('once') || !command.args.some(({ length }) => length > 200))
+      return execute(command, ...rest)
+    executor.execute = execute
+    void run(b, 'UPDATE t SET v = 1 WHERE id = 1').then(() => {
+      lowerLimits({ sqlLayerCost: 0 })
+      execute(command, ...rest)
+    })
+  }
+  const text = 'INSERT INTO u SELECT id FROM t WHERE v = 0 ORDER BY id LIMIT 400'
+  assert.equal((await a.node.answer(text, [], {}, { dialect: 'postgres', idempotency: KEY })).error, null)
+  assert.equal(await run(a, 'SELECT count(*) FROM u'), '299')
+})
+
+test('L4: a write plan is not sent if it is expensive, unless it needs its final `_seq`', async (t) => {
+  const [a] = await open('ALTER TABLE t ADD s text', "UPDATE t SET s = repeat('x', 100000) WHERE id <= 40")
+  t.after(lowerLimits({ sqlLayerCost: 5_000_000 }))
+  const update = (from: number, to: number) => `UPDATE t SET v = v + 1 WHERE id > ${from} AND id <= ${to}`
+  for (const [sql, plans] of [
+    [update(0, 40), 0],
+    [update(40, 80), 1],
+    [`${update(0, 20)} AND v > 0; ${update(20, 40)} AND v > 0`, 0],
+    [update(100, 160), 0],
+    [`${update(0, 40)} RETURNING _seq`, 1],
+    [`${update(100, 160)} RETURNING _seq`, 1],
+  ] as const)
+    assert.equal(await plansOf(a, () => run(a, sql)), plans, sql)
+  assert.equal(await run(a, 'SELECT sum(v) FROM t'), '280')
+})
+
+test('L15: a transaction that is open while the cluster version rises finishes its copy', async () => {
+  const a = new LocalSession(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }).withBackfill())
+  assert.equal(
+    await run(
+      a,
+      TABLE,
+      insert(1, 300),
+      'CREATE TABLE u (id int PRIMARY KEY)',
+      'INSERT INTO u SELECT id FROM t',
+    ),
+    '',
+  )
+  const ids = (): number[] => ['t', 'u'].map((name) => a.node.table(name).id)
+  const [t, u] = ids()
+  assert.equal(await run(a, 'DELETE FROM u'), '54000')
+  assert.equal(
+    await run(a, 'BEGIN', 'LOCK TABLE t', 'UPDATE t SET v = 1', 'DELETE FROM u WHERE id <= 60'),
+    '',
+  )
+  a.node.executor.engine.raiseLevel(LAYERS_LEVEL)
+  assert.equal(
+    await run(a, 'UPDATE t SET v = v + 1', insert(301, 500), 'DELETE FROM u WHERE id < 300', 'COMMIT'),
+    '',
+  )
+  assert.equal(await run(a, 'SELECT count(*), sum(v), (SELECT count(*) FROM u) FROM t'), '500,600,1')
+  assert.deepEqual([ids()[0] === t, ids()[1] === u], [false, true])
+})
+
+test('L2: COPY adds any number of rows to a table that has some, and checks its keys at the end', async (t) => {
+  const client = await (await postgresFixtureFor(t)).root()
+  assert.equal(
+    await run(client, 'CREATE TABLE t (id int PRIMARY KEY, up int REFERENCES t)', insert(1, 300)),
+    '',
+  )
+  const copy = (first: number, last: number, up: number): Buffer[] => {
+    const lines = Array.from({ length: last - first + 1 }, (_none, at) => `${first + at}\t${up}\n`)
+    return [query('COPY t FROM STDIN'), copyData(lines.join('')), COPY_DONE]
+  }
+  const errorOf = async (messages: Buffer[]): Promise<unknown> => {
+    client.socket.write(Buffer.concat(messages))
+    const { C, W } = fieldsOf(
+      (await client.untilReady()).find(({ type }) => type === 'E')?.body ?? Buffer.alloc(1),
+    )
+    return [C, W]
+  }
+  assert.equal(await exchange(client, ...copy(301, 600, 600)), 'G C(COPY 300) Z')
+  assert.deepEqual(await errorOf(copy(601, 900, 901)), ['23503', undefined])
+  assert.deepEqual(await errorOf(copy(-200, 1, 1)), ['23505', 'COPY t, line 202'])
+  await run(client, 'BEGIN')
+  assert.equal(await exchange(client, ...copy(601, 900, 1)), 'G C(COPY 300) Z(T)')
+  await run(client, 'SAVEPOINT s')
+  assert.equal(await exchange(client, ...copy(901, 1200, 1)), 'G C(COPY 300) Z(T)')
+  assert.equal(await run(client, 'ROLLBACK TO s', 'COMMIT', 'SELECT count(*) FROM t'), '900')
+})
+
+test('P23: an INSERT into a nearly empty table appends its rows, and checks them as any other does', async (t) => {
+  const [a] = await open()
+  const changes = t.mock.method(TableRows.prototype, 'change')
+  const columns = `id int PRIMARY KEY, u int UNIQUE, t int REFERENCES t CHECK (t > 0), s serial,
+    at timestamptz DEFAULT now(), g int GENERATED ALWAYS AS (2 * id) STORED`
+  const summary = `SELECT count(*), sum(g), count(DISTINCT s), bool_and(at = now()),
+    (SELECT id FROM e WHERE u = -250) FROM e`
+  const load = async (values: string, definition = columns, tail = ''): Promise<string> => {
+    await run(a, 'ROLLBACK', 'DROP TABLE IF EXISTS e', `CREATE TABLE e (${definition})`)
+    changes.mock.resetCalls()
+    return run(a, 'BEGIN', `INSERT INTO e SELECT ${values} FROM generate_series(1, 300) n ${tail}`, summary)
+  }
+  assert.equal(await load('n, -n, n'), '300,90300,300,t,250')
+  assert.equal(changes.mock.callCount(), 0)
+  assert.equal(await run(a, 'UPDATE e SET u = 0 WHERE id = 7', 'COMMIT', 'SELECT id FROM e WHERE u = 0'), '7')
+  assert.equal(await load('n % 290, -n, n'), '23505')
+  assert.equal(await load('n, n % 290, n'), '23505')
+  assert.equal(await load('n, n, n + 1'), '23503')
+  assert.equal(await load('n, n, 300 - n'), '23514')
+  // These need the write set.
+  assert.equal(
+    await load('n, -n, 301 - n', columns.replace('REFERENCES t', 'REFERENCES e')),
+    '300,90300,300,t,250',
+  )
+  assert.equal(await load('least(n, 260), -n, n', columns, 'ON CONFLICT DO NOTHING'), '260,67860,260,t,250')
+  await run(a, 'ROLLBACK')
+})
+
+test('P23: an append fails if any of its batches is not stored, although it does not wait for each', async (t) => {
+  const [a] = await open('CREATE TABLE e (id int PRIMARY KEY)')
+  let left = 0
+  t.after(
+    intercept(Holder.prototype, 'writeKeepingLocks', async ({ original }, call, command, done) => {
+      await setImmediate()
+      if (left-- === 0) done(clusterError('OVERLOADED'))
+      else original(call, command, done)
+    }),
+  )
+  for (let stored = 0; ; stored++) {
+    left = stored
+    const answer = await run(a, 'INSERT INTO e SELECT generate_series(1, 300)')
+    const isStored = left >= 0
+    assert.deepEqual(
+      [answer === '', await run(a, 'SELECT count(*) FROM e')],
+      [isStored, isStored ? '300' : '0'],
+    )
+    if (isStored) return assert.ok(stored > 2)
+  }
+})
+
+test('P23: an append looks up only the keys that are not above those which the table had', async (t) => {
+  const [a] = await open(
+    'CREATE TABLE e (id int PRIMARY KEY, u int UNIQUE)',
+    'INSERT INTO e VALUES (1, 400), (400, 1)',
+  )
+  const lookups = t.mock.method(Rows.prototype, 'needEach')
+  const load = (values: string): Promise<string> => {
+    lookups.mock.resetCalls()
+    return run(a, 'ROLLBACK', 'BEGIN', `INSERT INTO e SELECT ${values} FROM generate_series(1, 300) n`)
+  }
+  assert.equal(await load('n + 200, n + 400'), '23505')
+  assert.equal(await load('n + 400, n + 200'), '23505')
+  assert.equal(await load('n + 1, n + 1'), '')
+  const unordered = lookups.mock.callCount()
+  assert.equal(await load('n + 400, n + 400'), '')
+  assert.ok(2 * lookups.mock.callCount() < unordered, `${lookups.mock.callCount()} of ${unordered}`)
+  await run(a, 'ROLLBACK')
+})
