@@ -3,4 +3,4 @@ import { checkTypes, ensureBuilt, ensureInstalled, say } from './prepare.mjs'
 
 ensureInstalled()
 checkTypes()
-if (!(await ensureBuilt())) say('dist/ is up to date')
+if (!ensureBuilt()) say('dist/ is up to date')

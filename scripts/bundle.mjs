@@ -1,11 +1,11 @@
 /**
- * Bundles the compiled modules into a few files in dist/program/, because loading a thousand modules would take most of
+ * Bundles the program's sources into a few files in dist/program/, because loading a thousand modules would take most of
  * a node's start-up time. Their bytecode is stored in dist/code-cache/, which is not part of the package.
  *
  * It also writes a CommonJS copy of the public modules to dist/cjs/, for loaders such as Jest's whose require() cannot
  * load ES modules. Node.js itself never uses the copy, because package.json lists "module-sync" first.
  */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { basename, isAbsolute, join } from 'node:path'
 import { build } from 'rolldown'
 import { bundleConsole, licenses } from './bundle-console.mjs'
@@ -34,11 +34,10 @@ const IMPORTED_GLOBALS = {
   performance: ['node:perf_hooks', 'performance'],
 }
 
+const source = join(import.meta.dirname, '..', 'src')
 const dist = join(import.meta.dirname, '..', 'dist')
 const outdir = join(dist, 'program')
 
-rmSync(outdir, { recursive: true, force: true })
-rmSync(join(dist, 'code-cache'), { recursive: true, force: true })
 const { output: chunks } = await bundle(PROGRAMS, '.chunk.js', [chunkScripts])
 for (const chunk of chunks) if (chunk.isEntry) writeEntry(chunk)
 writeFileSync(join(outdir, 'licenses.txt'), licenses(chunks.flatMap((chunk) => chunk.moduleIds)))
@@ -49,7 +48,6 @@ await bundleConsole(join(outdir, 'console'))
 
 const { exports, peerDependencies = {} } = JSON.parse(readFileSync(join(dist, '..', 'package.json'), 'utf8'))
 const required = [...Object.values(exports), exports['.'].browser].filter((entry) => entry.require)
-rmSync(join(dist, 'cjs'), { recursive: true, force: true })
 await build({
   input: Object.fromEntries(
     required.map((entry) => [basename(entry.require, '.cjs'), join(dist, '..', entry.default)]),
@@ -68,10 +66,12 @@ await build({
 
 function bundle(entries, suffix, plugins = []) {
   return build({
-    input: Object.fromEntries(entries.map((name) => [basename(name), join(dist, `${name}.js`)])),
+    input: Object.fromEntries(entries.map((name) => [basename(name), join(source, `${name}.ts`)])),
     external: isExternal,
     platform: 'node',
-    transform: { inject: IMPORTED_GLOBALS },
+    // Types are only erased, as when Node.js runs the sources in tests.
+    tsconfig: false,
+    transform: { inject: IMPORTED_GLOBALS, typescript: { onlyRemoveTypeImports: true } },
     plugins,
     output: {
       dir: outdir,
@@ -86,7 +86,7 @@ function bundle(entries, suffix, plugins = []) {
 
 function isExternal(name, importer) {
   if (name.startsWith('.') || isAbsolute(name)) return false
-  return importer.startsWith(dist) ? !BUNDLED_PACKAGES.includes(name) : UNUSED_PACKAGES.includes(name)
+  return importer.startsWith(source) ? !BUNDLED_PACKAGES.includes(name) : UNUSED_PACKAGES.includes(name)
 }
 
 /** Writes the ES module through which an entry chunk is imported or run. */

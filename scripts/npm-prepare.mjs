@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { canBuild, ensureBuilt, ROOT, say } from './prepare.mjs'
 
-if (canBuild()) await ensureBuilt()
+if (canBuild()) ensureBuilt()
 else if (!existsSync(join(ROOT, 'dist', 'program', 'main.js'))) tellWhatToDo()
 
 function tellWhatToDo() {

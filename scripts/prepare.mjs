@@ -5,32 +5,35 @@
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { basename, dirname, join, relative } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { writeBuildDate } from './build-date.mjs'
 
 export const ROOT = dirname(dirname(fileURLToPath(import.meta.url)))
 const DIST = join(ROOT, 'dist')
-const STAMP = join(DIST, '.built.json')
+const STAMP = join(DIST, '.built')
+const TYPES_CACHE = '.types'
 const COMPILER = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
 const BUNDLER = 'scripts/bundle.mjs'
-/** A change to one of these rebuilds everything. */
+/** The build depends on these as well as on the sources. */
 const BUILD_SETTINGS = [
   'tsconfig.json',
-  'src/client/tsconfig.json',
   'package-lock.json',
   'scripts/prepare.mjs',
   'scripts/bundle-console.mjs',
   'scripts/chunk-scripts.mjs',
   BUNDLER,
 ]
-/** The client's declarations depend on these. */
-const CLIENT_LAYERS = /^src\/(client|embedded|lib|protocol)\//
-/** The console runs in browsers, so it is type-checked separately and bundled from its sources. */
+/** Tests and tools run from the source, and are no part of the build. */
+const NOT_BUILT = /\/(testing|tools)\/|\.test\.ts$/
+/** The console runs in browsers, so it is type-checked separately. */
 const CONSOLE = 'src/console/'
-/** These parts of it need no browser, and are also compiled for their tests. */
-const CONSOLE_LOGIC = /^src\/console\/(model|text)\//
 const NODE_WANTED = 26
+
+/** The environment of tests and tools. Node.js caches their stripped and compiled code, also for what they start. */
+export function withCompileCache() {
+  return { NODE_COMPILE_CACHE: join(ROOT, '.tmp', 'compile-cache'), ...process.env }
+}
 
 /** Prints a step as it begins, so that the user can see what a slow one is doing. */
 export function say(text) {
@@ -92,7 +95,7 @@ export function canBuild() {
 /** Checks the types of all sources. The build does not, so that a test can start soon after an edit. */
 export function checkTypes() {
   say('checking types...')
-  runCompiler('.', '--incremental', '--tsBuildInfoFile', join(DIST, '.types'))
+  runCompiler('.', '--incremental', '--tsBuildInfoFile', join(DIST, TYPES_CACHE))
   for (const project of [CONSOLE, 'examples']) if (existsSync(join(ROOT, project))) runCompiler(project)
 }
 
@@ -101,85 +104,33 @@ function runCompiler(project, ...flags) {
 }
 
 /**
- * Brings dist/ up to date: strips the types from each changed source file, writes the client's declarations and bundles
- * the server. dist/.built.json holds the hash of every input of the last complete build. Returns whether anything
- * changed.
+ * Brings dist/ up to date: compiles the client and bundles the server. dist/.built holds a hash of the inputs of the
+ * last complete build. Returns whether anything changed.
  */
-export async function ensureBuilt() {
-  const inputs = [
-    ...BUILD_SETTINGS,
-    ...filesUnder('src').filter((file) => isModule(file) || file.startsWith(CONSOLE)),
-  ]
-  const hashes = Object.fromEntries(inputs.map((file) => [file, hashOf(file)]))
-  const built = existsSync(STAMP) ? JSON.parse(readFileSync(STAMP, 'utf8')) : {}
-  const bundles = existsSync(join(ROOT, CONSOLE)) ? ['main.js', 'console/index.html'] : ['main.js']
-  const isReusable =
-    BUILD_SETTINGS.every((file) => built[file] === hashes[file]) &&
-    bundles.every((file) => existsSync(join(DIST, 'program', file)))
-  const changed = Object.keys({ ...built, ...hashes }).filter(
-    (file) => !isReusable || built[file] !== hashes[file] || (isModule(file) && !existsSync(outputOf(file))),
-  )
-  if (changed.length > 0) {
+export function ensureBuilt() {
+  const hash = hashOf([...BUILD_SETTINGS, ...filesUnder('src').filter((file) => !NOT_BUILT.test(file))])
+  const isBuilt = [STAMP, join(DIST, 'program', 'main.js')].every((path) => existsSync(path))
+  const isCurrent = isBuilt && readFileSync(STAMP, 'utf8') === hash
+  if (!isCurrent) {
     say('building...')
     const started = Date.now()
-    // A build that fails halfway must leave these files marked as changed, even if the edit is then undone.
+    // The output of deleted sources must not be published. The stamp goes too, in case this build fails halfway.
     mkdirSync(DIST, { recursive: true })
-    writeFileSync(
-      STAMP,
-      JSON.stringify({ ...built, ...Object.fromEntries(changed.map((file) => [file, ''])) }),
-    )
-    await transpile(changed.filter((file) => isModule(file) && file in hashes))
-    removeOrphans()
-    const shipped = changed.filter((file) => !file.endsWith('.test.ts'))
-    if (shipped.some((file) => CLIENT_LAYERS.test(file))) runCompiler('src/client')
-    if (shipped.length > 0) runOrExit(process.execPath, [BUNDLER])
-    writeFileSync(STAMP, JSON.stringify(hashes))
+    for (const name of readdirSync(DIST))
+      if (name !== TYPES_CACHE) rmSync(join(DIST, name), { recursive: true })
+    runCompiler('src/client')
+    runOrExit(process.execPath, [BUNDLER])
+    writeFileSync(STAMP, hash)
     say(`built in ${seconds(started)}`)
   }
   writeBuildDate(ROOT)
-  return changed.length > 0
+  return !isCurrent
 }
 
-function isModule(file) {
-  return file.endsWith('.ts') && (!file.startsWith(CONSOLE) || CONSOLE_LOGIC.test(file))
-}
-
-/** The path of the module that a source file is compiled to. */
-export function outputOf(source) {
-  return join(ROOT, source.replace(/^src(.*)ts$/, 'dist$1js'))
-}
-
-function hashOf(file) {
-  return createHash('sha256')
-    .update(readFileSync(join(ROOT, file)))
-    .digest('base64')
-}
-
-/** One file at a time is enough, because tsconfig.json allows only syntax that can be erased. */
-async function transpile(sources) {
-  const { transformSync } = await import('rolldown/utils')
-  const typescript = { onlyRemoveTypeImports: true, rewriteImportExtensions: 'rewrite' }
-  for (const source of sources) {
-    const [path, output] = [join(ROOT, source), outputOf(source)]
-    const options = { tsconfig: false, sourcemap: true, typescript }
-    const { code, map, errors } = transformSync(source, readFileSync(path, 'utf8'), options)
-    if (errors.length > 0) {
-      say(`cannot compile ${source}:\n${errors.map(({ message }) => message).join('\n')}`)
-      process.exit(1)
-    }
-    const sourceMap = { ...map, sources: [relative(dirname(output), path)], sourcesContent: undefined }
-    mkdirSync(dirname(output), { recursive: true })
-    writeFileSync(`${output}.map`, JSON.stringify(sourceMap))
-    writeFileSync(output, `${code}//# sourceMappingURL=${basename(output)}.map\n`)
-  }
-}
-
-/** Removes the output of deleted sources from dist/, so that a deleted test no longer runs. Bundles stay. */
-function removeOrphans() {
-  for (const file of filesUnder('dist').filter((path) => !path.startsWith('dist/program/'))) {
-    const source = file.replace(/^dist/, 'src').replace(/(\.d\.ts|\.js|\.js\.map)$/, '.ts')
-    if (source.endsWith('.ts') && !existsSync(join(ROOT, source))) rmSync(join(ROOT, file))
-  }
+function hashOf(files) {
+  const hash = createHash('sha256')
+  for (const file of files) hash.update(`${file}\0`).update(readFileSync(join(ROOT, file)))
+  return hash.digest('base64')
 }
 
 /** Paths of all files under a project directory, relative to the project, sorted. */

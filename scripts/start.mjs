@@ -10,7 +10,7 @@ import { ensureBuilt, ensureInstalled, ROOT } from './prepare.mjs'
 const PARENT_MS = 500
 
 ensureInstalled()
-await ensureBuilt()
+ensureBuilt()
 stopWithParent(process.ppid)
 process.argv = [process.argv[0], 'kvorum', 'cluster', 'start', '--foreground', ...process.argv.slice(2)]
 await import(pathToFileURL(join(ROOT, 'bin', 'kvorum.js')).href)

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
-import { outputOf, ROOT } from './prepare.mjs'
+import { ROOT, withCompileCache } from './prepare.mjs'
 
 /**
  * What one file of each tier may cost, in seconds. The cost of a file in a worker is its CPU time. For a process test
@@ -147,17 +147,16 @@ export function mayBeDueToLoad({ file, results }) {
 
 function spawnJob(file, report, isWorker) {
   const args = [
-    '--enable-source-maps',
     // The other jobs keep all cores busy, so parallel garbage collection would only add CPU time.
     '--single-threaded-gc',
     '--test-reporter=spec',
     '--test-reporter-destination=stdout',
     `--test-reporter=${new URL('test-reporter.mjs', import.meta.url)}`,
     `--test-reporter-destination=${report}`,
-    ...(isWorker ? [...WORKER_FLAGS, join(ROOT, 'scripts', 'test-worker.mjs'), file] : [outputOf(file)]),
+    ...(isWorker ? [...WORKER_FLAGS, join(ROOT, 'scripts', 'test-worker.mjs')] : []),
+    file,
   ]
-  // Node.js caches compiled code there, for the tests and for every node that they start.
-  const env = { NODE_COMPILE_CACHE: join(ROOT, '.tmp', 'compile-cache'), ...process.env }
+  const env = withCompileCache()
   // With this, each process reads certificates as it starts. No test reaches an outside host.
   delete env.NODE_EXTRA_CA_CERTS
   const stdio = ['ignore', 'pipe', 'pipe', ...(isWorker ? ['ipc'] : [])]

@@ -25,6 +25,8 @@ import {
 const MAX_RETRIED_JOBS = 3
 /** How much of a failed job's stderr is shown. Tests of real nodes print the nodes' states and logs there. */
 const SHOWN_LINES = 300
+/** Test files that start the bundled program, or read the client's declarations. The others need only the source. */
+const NEEDS_BUILD = /\.(process|docs|smoke)\.test\.ts$|^src\/tools\/reference\//
 
 const { values, positionals: words } = parseArgs({
   allowPositionals: true,
@@ -53,7 +55,7 @@ const needsPrograms = process.env.CI && files.some((file) => ['process', 'docs']
 const checks = words.length === 0 && tiers.includes('fast') ? ['lint.mjs', 'check-types.mjs'] : []
 const installed = runScripts(needsPrograms ? ['install-test-packages.mjs'] : [], values.gate ? ['gate'] : [])
 const checked = runScripts(checks)
-await ensureBuilt()
+if (files.some((file) => NEEDS_BUILD.test(file))) ensureBuilt()
 process.exitCode = (await runTests()) ? 0 : 1
 
 /** Runs scripts one after another, alongside the build and the tests. Returns the output of those that failed. */

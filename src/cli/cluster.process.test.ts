@@ -16,7 +16,7 @@ import { until } from '../testing/processes/wait.ts'
 import { projectRoot } from '../testing/project-root.ts'
 import { findProcess, stopNodes } from './cluster/processes.ts'
 
-const program = fileURLToPath(new URL('./testing/fake-node.js', import.meta.url))
+const program = fileURLToPath(new URL('./testing/fake-node.ts', import.meta.url))
 
 /** A directory with its own ports. `run` appends both to a cluster subcommand. */
 class Workspace {

@@ -138,7 +138,7 @@ function checkoutProblems(command: string): string[] {
   const isFile = (word: string): boolean => script.includes('scripts/test.mjs') && !word.startsWith('--')
   const missing = literal.filter((word) => isFile(word) && !testFiles.some((path) => path.includes(word)))
   if (missing.length > 0) return missing
-  const [, program, own] = /run\.mjs (\S+)\.js ?(\S+)?/.exec(script) ?? []
+  const [, program, own] = /run\.mjs src\/(\S+)\.ts ?(\S+)?/.exec(script) ?? []
   const tool =
     program === 'tools/main' ? (own ?? (literal[0] === given[0] ? literal.shift() : undefined)) : undefined
   const entry = tool === undefined ? program : `tools/${tool}`

@@ -42,11 +42,9 @@ const SOURCES = {
 const TOOLS = { typescript: 'tools/typescript', rolldown: 'tools/rolldown', '@types/node': 'tools/types' }
 const BUNDLER = join(root, 'node_modules/rolldown/dist/index.mjs')
 const NODE_TYPES = join(root, 'node_modules/@types/node/index.d.ts')
-const BUNDLER_EXPORTS = { '.': './index.js', './utils': './utils.js' }
 const TOOL_FILES = {
   'tools/typescript/bin/tsc': `import ${JSON.stringify(join(root, 'node_modules/typescript/bin/tsc'))}\n`,
   'tools/rolldown/index.js': `export { build } from ${JSON.stringify(BUNDLER)}\n`,
-  'tools/rolldown/utils.js': `export { transformSync } from ${JSON.stringify(import.meta.resolve('rolldown/utils'))}\n`,
   'tools/types/index.d.ts': `/// <reference path=${JSON.stringify(NODE_TYPES)} />\n`,
 }
 
@@ -154,7 +152,7 @@ function makeRepository(folder: string): void {
           name,
           version,
           type: 'module',
-          ...(name === 'rolldown' && { exports: BUNDLER_EXPORTS }),
+          ...(name === 'rolldown' && { exports: './index.js' }),
         }),
       ]),
     ),

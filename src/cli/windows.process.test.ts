@@ -10,7 +10,7 @@ import { runCli } from '../testing/processes/run-cli.ts'
 import { until } from '../testing/processes/wait.ts'
 import { testDirectory } from '../testing/test-directory.ts'
 
-const NODE_OPTIONS = `--import=${new URL('../testing/processes/fake-windows.js', import.meta.url)}`
+const NODE_OPTIONS = `--import=${new URL('../testing/processes/fake-windows.ts', import.meta.url)}`
 
 test('as on Windows, a node locks its directory, writes, backs up, exports and survives a kill', {
   skip: process.platform !== 'linux',

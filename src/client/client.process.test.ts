@@ -352,7 +352,7 @@ describe('leases and locks', () => {
   const ttlMs = 100_000
 
   test('keys of a lease stay while its holder runs, and go together when he is killed', async () => {
-    const program = `const { connect } = await import(${JSON.stringify(new URL('./web.js', import.meta.url))})
+    const program = `const { connect } = await import(${JSON.stringify(new URL('./web.ts', import.meta.url))})
       const client = await connect('${address}', { password: '${password}' })
       const lease = await client.lease({ ttlMs: 3000 })
       const keys = ['held/a', 'held/b'].map((set) => ({ set, value: lease.id, lease }))

@@ -66,7 +66,7 @@ export class NodeChild {
     const program =
       role === 'cleaner'
         ? ['-e', CLEANER]
-        : [fileURLToPath(new URL('../program/embedded-main.js', import.meta.url))]
+        : [fileURLToPath(new URL('../../dist/program/embedded-main.js', import.meta.url))]
     const inherited = Object.entries(process.env).filter(([name]) => !HOST_VARIABLES.test(name))
     const child = spawn(execPath, temporary === null ? program : [...program, temporary], {
       cwd,

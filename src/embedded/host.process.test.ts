@@ -25,7 +25,7 @@ class Host {
 
   /** The host leads a process group, like a command in a terminal. */
   constructor(script: string, env: NodeJS.ProcessEnv = {}) {
-    const source = `import { open } from '${new URL('./index.js', import.meta.url)}'\n${script}`
+    const source = `import { open } from '${new URL('./index.ts', import.meta.url)}'\n${script}`
     writeFileSync(join(this.directory, 'host.mjs'), source)
     const options = { cwd: this.directory, env: { ...env, TMPDIR: this.temporary }, detached: true }
     this.process = spawn(process.execPath, ['host.mjs'], options)
@@ -84,7 +84,7 @@ test('a starting node whose host is gone does not create its directory again aft
   writeFileSync(preload, `process.stdin.pause().once('data', () => ${busy})`)
   const { starts, temporary, release } = await planLayout({})
   t.after(release)
-  const program = fileURLToPath(new URL('../program/embedded-main.js', import.meta.url))
+  const program = fileURLToPath(new URL('../../dist/program/embedded-main.js', import.meta.url))
   const node = spawn(process.execPath, ['--require', preload, program, temporary as string], {
     env: { UV_THREADPOOL_SIZE: '1' },
     stdio: ['pipe', 'ignore', 'inherit'],

@@ -4,8 +4,8 @@ import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
 import { GcTrigger, waitMs } from './gc-tuning.ts'
 
-const TUNING = JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)
-const METER = JSON.stringify(new URL('../protocol/cost-meter.js', import.meta.url).href)
+const TUNING = JSON.stringify(new URL('./gc-tuning.ts', import.meta.url).href)
+const METER = JSON.stringify(new URL('../protocol/cost-meter.ts', import.meta.url).href)
 
 /** V8 adds the size of the young generation to the limit. */
 const YOUNG_KB = 16 * 1024

@@ -7,7 +7,7 @@ const CALLS = 40
 
 function inlinedCalls(setUp: string): number {
   const script = `
-    const { optimizeSmallFunctions } = await import(${JSON.stringify(new URL('./jit-tuning.js', import.meta.url).href)})
+    const { optimizeSmallFunctions } = await import(${JSON.stringify(new URL('./jit-tuning.ts', import.meta.url).href)})
     ${setUp}
     const step = (x) => ((x + 1) ^ (x + 2) ^ (x + 3) ^ (x + 4) ^ (x + 5) ^ (x + 6)) & 255
     const request = (x) => ${'step('.repeat(CALLS)}x${')'.repeat(CALLS)};
@@ -29,7 +29,7 @@ test('small functions are inlined, however many a request calls', () => {
 
 function shrinksWhenIdle(setUp: string, ms: number): boolean {
   const script = `
-    const { keepCodeThroughPauses } = await import(${JSON.stringify(new URL('./jit-tuning.js', import.meta.url).href)})
+    const { keepCodeThroughPauses } = await import(${JSON.stringify(new URL('./jit-tuning.ts', import.meta.url).href)})
     const { getHeapStatistics } = await import('node:v8')
     ${setUp}
     let kept = Array.from({ length: 2_000_000 }, (_, at) => ({ at }))

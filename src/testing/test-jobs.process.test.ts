@@ -56,7 +56,7 @@ for (const [name, source] of Object.entries(FAULTS)) {
 
 test('the gate neither runs nor skips an extended test, and every other run includes it', async () => {
   const source = (setup: string) => `${setup}
-    const { extendedTest, sized } = await import('${new URL('./extended.js', import.meta.url)}')
+    const { extendedTest, sized } = await import('${new URL('./extended.ts', import.meta.url)}')
     test('size ' + sized(1, 2), () => {})
     extendedTest('slow', () => {})`
   const gate = await outputOfJob(source("process.env.TEST_GATE = 'true'"))

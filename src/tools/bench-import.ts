@@ -27,7 +27,7 @@ const WRITTEN_LINES = 10_000
 const TABLE = 'bench.people'
 const CREATE_TABLE = `CREATE SCHEMA IF NOT EXISTS bench; DROP TABLE IF EXISTS ${TABLE};
   CREATE TABLE ${TABLE} (id BIGINT PRIMARY KEY, name TEXT, balance DECIMAL(10, 2), seen TIMESTAMP)`
-const BUNDLE = new URL('../program/main.js', import.meta.url).href
+const BUNDLE = new URL('../../dist/program/main.js', import.meta.url).href
 /** Runs the CLI and then prints its peak memory in KiB. */
 const ENTRY = `import { runCli } from '${BUNDLE}'; await runCli(process.argv)
   console.log(process.resourceUsage().maxRSS)`

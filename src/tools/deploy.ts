@@ -15,9 +15,9 @@ import { hasNamespaces } from '../testing/processes/network-namespaces.ts'
 
 const EXECUTABLES = ['prometheus', 'promtool', 'haproxy']
 const TESTS = ['prometheus-files', 'prometheus', 'haproxy', 'cluster-script', 'systemd'].map(
-  (name) => `../testing/deploy/${name}.process.test.js`,
+  (name) => `../testing/deploy/${name}.process.test.ts`,
 )
-const KUBERNETES = '../testing/deploy/kubernetes-run.js'
+const KUBERNETES = '../testing/deploy/kubernetes-run.ts'
 /** HAProxy's idle timeout, and an idle period that is much longer. */
 const QUIET = { timeoutSeconds: 20, seconds: 65 } as const
 
@@ -45,7 +45,7 @@ async function main(): Promise<number> {
   }
   if (!runTests([...TESTS, KUBERNETES])) return 1
   // Run all commands of the page, including those that the regular tests skip, and disaster recovery with a bucket.
-  const pages = ['manual', 'disasters'].map((part) => `../cli/${part}.docs.test.js`)
+  const pages = ['manual', 'disasters'].map((part) => `../cli/${part}.docs.test.ts`)
   if (!runTests(pages, '--test-name-pattern=docs/operations/deployment.md|with a bucket')) return 1
   console.log(await quietWatches(QUIET.timeoutSeconds, QUIET.seconds))
   for (const via of ['redis', 'redisLeader'] as const) {

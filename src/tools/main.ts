@@ -80,7 +80,7 @@ function toolList(): string {
 }
 
 function usageOf(name: string): string {
-  const source = readFileSync(new URL(`../../src/tools/${name}.ts`, import.meta.url), 'utf8')
+  const source = readFileSync(new URL(`./${name}.ts`, import.meta.url), 'utf8')
   return source
     .slice(0, source.indexOf('*/'))
     .replace(/^(\/\*\*| \*) ?/gm, '')

@@ -1,18 +1,19 @@
 /**
  * Fixture generator: creates the files in `released/` with the binary of another build, before or after a release.
  *
- *   npm run tool -- released-record DIST WRITTEN_BY LEVEL [KIND...]
+ *   npm run tool -- released-record MODULES WRITTEN_BY LEVEL [KIND...]
  *
- * DIST is that build's `dist` directory and LEVEL is its cluster version. KIND is one of replies, programs, folder,
- * backup, encrypted, sharded-folder and sharded-backup; the default is all of them. For a version older than the
- * build's own, change ENGINE_LEVEL in a copy of its engine/level.js and run scripts/bundle.mjs there.
+ * MODULES is the `src` directory of that built checkout, or its `dist` for releases up to cluster version 18. LEVEL is
+ * its cluster version. KIND is one of replies, programs, folder, backup, encrypted, sharded-folder and sharded-backup;
+ * the default is all of them. For a version older than the build's own, change ENGINE_LEVEL in a copy of the checkout,
+ * and build that.
  *
  * For each release, record its commit and cluster version in `testing/released/released-build.ts`, then run this for
  * that version. From then on the tests there fail if a later version can no longer read or reproduce the fixtures. The
  * files of earlier versions never change.
  */
 import assert from 'node:assert/strict'
-import { resolve } from 'node:path'
+import { basename, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type * as levels from '../engine/level.ts'
 import { DRAFTS_LEVEL, LAYERS_LEVEL, SHARDS_LEVEL, TRANSACTIONS_LEVEL } from '../protocol/cluster-versions.ts'
@@ -28,17 +29,19 @@ import { play } from '../testing/released/replies.ts'
 import { playTransactions } from '../testing/released/transactions.ts'
 import { playSql, type RecordedSqlSession } from '../testing/released/write-plans.ts'
 
-const [dist = '', writtenBy = '', levelText = '', ...selected] = process.argv.slice(2)
+const [modules = '', writtenBy = '', levelText = '', ...selected] = process.argv.slice(2)
 const level = Number(levelText)
-const entry = level >= LAYERS_LEVEL ? 'testing/released/writer-main.js' : 'testing/processes/node-main.js'
-const writer = { entry: resolve(dist, entry), level, writtenBy }
+const extension = basename(modules) === 'src' ? 'ts' : 'js'
+const entry =
+  level >= LAYERS_LEVEL ? `testing/released/writer-main.${extension}` : 'testing/processes/node-main.js'
+const writer = { entry: resolve(modules, entry), level, writtenBy }
 
 function importFromBuild<Module>(path: string): Promise<Module> {
-  return import(pathToFileURL(resolve(dist, path)).href)
+  return import(pathToFileURL(resolve(modules, `${path}.${extension}`)).href)
 }
 
 if (level >= DRAFTS_LEVEL) {
-  const { draftOf } = await importFromBuild<typeof levels>('engine/level.js')
+  const { draftOf } = await importFromBuild<typeof levels>('engine/level')
   assert.equal(
     draftOf(level),
     0,
@@ -55,28 +58,28 @@ async function storeBackup(kind: Parameters<typeof makeBackup>[0]): Promise<void
 }
 
 async function recordTransactions(): Promise<RecordedSqlSession> {
-  const { LocalSession } = await importFromBuild<typeof sessions>('testing/postgres/local-session.js')
+  const { LocalSession } = await importFromBuild<typeof sessions>('testing/postgres/local-session')
   return playTransactions((other) => new LocalSession(other?.node), level)
 }
 
 async function recordGroups(): Promise<RecordedSqlSession[]> {
-  const { playGroups } = await importFromBuild<typeof groupLogs>('testing/released/group-logs.js')
+  const { playGroups } = await importFromBuild<typeof groupLogs>('testing/released/group-logs')
   return playGroups()
 }
 
 async function recordLayers(): Promise<RecordedSqlSession> {
-  const { playLayers } = await importFromBuild<typeof layerLogs>('testing/released/layer-logs.js')
+  const { playLayers } = await importFromBuild<typeof layerLogs>('testing/released/layer-logs')
   return playLayers()
 }
 
 const kinds: Readonly<Record<string, () => Promise<void>>> = {
   replies: async () => {
-    const { EngineClient } = await importFromBuild<typeof clients>('testing/engine/engine-client.js')
+    const { EngineClient } = await importFromBuild<typeof clients>('testing/engine/engine-client')
     const session = play(new EngineClient(undefined, undefined, level), level)
     await writeFixture('replies', level, { writtenBy, ...session })
   },
   programs: async () => {
-    const { SqlEngine } = await importFromBuild<typeof engines>('testing/engine/sql-engine.js')
+    const { SqlEngine } = await importFromBuild<typeof engines>('testing/engine/sql-engine')
     const session = playSql(() => new SqlEngine(undefined, level))
     const later = level >= TRANSACTIONS_LEVEL && { transactions: await recordTransactions() }
     const sharded = level >= SHARDS_LEVEL && { groups: await recordGroups() }

@@ -209,8 +209,8 @@ test('root leaves no mark in a folder of somebody else', { skip: process.getuid?
 test('who is interrupted keeps nothing from being removed', async () => {
   const destination = await unpackBackup('interrupted')
   const module = (name: string): string => JSON.stringify(new URL(name, import.meta.url).href)
-  const script = `import { exitInterrupted } from ${module('../interrupted.js')}
-import { withBackup } from ${module('./choose-backup.js')}
+  const script = `import { exitInterrupted } from ${module('../interrupted.ts')}
+import { withBackup } from ${module('./choose-backup.ts')}
 process.once('SIGINT', () => exitInterrupted(() => console.log('bye')))
 await withBackup({ backup: process.argv[1], keyFile: null, untilMs: null }, async () => {
   console.log('held')

@@ -72,7 +72,7 @@ test('parameters that JSON would empty or turn into null are refused', () => {
 })
 
 test('a statement from another copy of the package is not sent as JSON', async () => {
-  const copy: { sql: typeof sql } = await import(`${import.meta.resolve('./statement.js')}?copy`)
+  const copy: { sql: typeof sql } = await import(`${import.meta.resolve('./statement.ts')}?copy`)
   assert.throws(() => partsOf(sql`name <> ${copy.sql`owner`}`), /same copy of kvorum/)
 })
 

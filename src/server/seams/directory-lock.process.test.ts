@@ -20,7 +20,7 @@ import { type TestContext, test } from 'node:test'
 import { startFailure } from '../start-failure.ts'
 import { lockDirectory, socketAddress } from './directory-lock.ts'
 
-const MODULE = new URL('./directory-lock.js', import.meta.url).href
+const MODULE = new URL('./directory-lock.ts', import.meta.url).href
 const NOBODY = 65_534
 const isLinux = process.platform === 'linux'
 const isRoot = process.getuid?.() === 0

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
 
-const MODULE = new URL('./real-clock.js', import.meta.url).href
+const MODULE = new URL('./real-clock.ts', import.meta.url).href
 
 test('without a free descriptor the uptime is not known, rather than that of another machine', {
   skip: process.platform !== 'linux',

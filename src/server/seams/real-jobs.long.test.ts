@@ -13,7 +13,7 @@ import { RealJobs } from './real-jobs.ts'
 import { siblingModule } from './sibling-module.ts'
 
 const catalog = {
-  url: siblingModule('test-jobs', new URL('../../testing/conformance/x.js', import.meta.url).href),
+  url: siblingModule('test-jobs', new URL('../../testing/conformance/x.ts', import.meta.url).href),
   name: 'testJobs',
 }
 const job = (kind: string): JobSpec => ({ kind })

@@ -20,7 +20,7 @@ import { RealResolver } from './real-resolver.ts'
 import { siblingModule } from './sibling-module.ts'
 
 const catalog = {
-  url: siblingModule('test-jobs', new URL('../../testing/conformance/x.js', import.meta.url).href),
+  url: siblingModule('test-jobs', new URL('../../testing/conformance/x.ts', import.meta.url).href),
   name: 'testJobs',
 }
 

@@ -9,11 +9,11 @@ import { parse } from './parse.ts'
 import { TokenReader } from './token-reader.ts'
 
 /** It has a reader of its own, and its lists are not bound. */
-const EXEMPT = 'replication-commands.js'
+const EXEMPT = 'replication-commands.ts'
 
 test('each loop over commas has a statement', (t) => {
   const loops = readdirSync(import.meta.dirname)
-    .filter((name) => name.endsWith('.js') && !name.includes('.test.') && name !== EXEMPT)
+    .filter((name) => name.endsWith('.ts') && !name.includes('.test.') && name !== EXEMPT)
     .flatMap((name) =>
       readFileSync(join(import.meta.dirname, name), 'utf8')
         .split('\n')
@@ -24,7 +24,7 @@ test('each loop over commas has a statement', (t) => {
   const { take } = TokenReader.prototype
   t.mock.method(TokenReader.prototype, 'take', function (this: TokenReader, word: string) {
     if (word === ',')
-      for (const { scriptName, lineNumber } of getCallSites(4, { sourceMap: false }))
+      for (const { scriptName, lineNumber } of getCallSites(4))
         reached.add(`${basename(scriptName)}:${lineNumber}`)
     return take.call(this, word)
   })

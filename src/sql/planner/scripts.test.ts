@@ -10,7 +10,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
-const SCRIPTS = new URL('../../../src/testing/sql/planner-scripts/', import.meta.url)
+const SCRIPTS = new URL('../../testing/sql/planner-scripts/', import.meta.url)
 const SCHEMA = 'schema.txt'
 
 function blocksOf(name: string): string[] {

@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { fileURLToPath } from 'node:url'
 import { blocksOf, blocksOfPage } from '../docs/code-blocks.ts'
 import { runPage } from '../docs/run-page.ts'
 import { Sandbox } from '../docs/sandbox.ts'
@@ -32,8 +31,7 @@ test('systemd understands the unit, and finds it well protected', { skip }, asyn
 test('the service starts as docs/operations/deployment.md says', {
   skip: !isRoot && 'needs root',
 }, async () => {
-  const dist = fileURLToPath(new URL('../..', import.meta.url))
-  const machine = await Sandbox.start({ root: ROOT, dist, hasUsers: true })
+  const machine = await Sandbox.start({ root: ROOT, hasUsers: true })
   try {
     const blocks = [
       ...blocksOfPage(ROOT, 'docs/operations/deployment.md'),

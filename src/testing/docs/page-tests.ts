@@ -2,8 +2,6 @@
  * Documentation tests: run every command in the docs verbatim, in sandboxes where ports and addresses are free.
  * page-setups.ts sets up what a reader already has. Everything else must be on the page.
  */
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { type DeclareTest, extendedTest } from '../extended.ts'
 import { lacksExecutables } from '../processes/executables.ts'
 import { skipWithoutS3 } from '../s3-server.ts'
@@ -68,13 +66,12 @@ export function pagesToRun(root: string): string[] {
 }
 
 export async function testPages(root: string, part: DocsPart, test: DeclareTest): Promise<void> {
-  const dist = join(fileURLToPath(import.meta.url), '..', '..', '..')
-  const skip = lacksExecutables(...EXECUTABLES) ?? (await lacksSandbox({ root, dist })) ?? false
+  const skip = lacksExecutables(...EXECUTABLES) ?? (await lacksSandbox({ root })) ?? false
   const alone = pagesToRun(root).filter((page) => !TOGETHER.flat().includes(page))
   const groups = [...TOGETHER, ...alone.map((page) => [page])].filter(([page = '']) => partOf(page) === part)
   const run = async (group: readonly string[], readers = PAGE_SETUPS): Promise<void> => {
     const hasUsers = process.getuid?.() === 0 && group.some((page) => readers[page]?.hasUsers === true)
-    const machine = await Sandbox.start({ root, dist, hasUsers })
+    const machine = await Sandbox.start({ root, hasUsers })
     try {
       for (const page of group)
         await runPage(machine, blocksOfPage(root, page), readers[page] ?? { before: LOCAL_CLUSTER })

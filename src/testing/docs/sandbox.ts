@@ -54,8 +54,6 @@ type Init = ChildProcessByStdio<Writable, Readable, Readable>
 export interface SandboxOptions {
   /** The checkout. */
   readonly root: string
-  /** The directory of its compiled code. */
-  readonly dist: string
   /** Allows files to be owned by different users. Requires root. */
   readonly hasUsers?: boolean
 }
@@ -81,7 +79,8 @@ export class Sandbox implements ShellEnvironment {
 
   /** Throws if the host does not permit it. */
   static async start(options: SandboxOptions): Promise<Sandbox> {
-    const { root, dist, hasUsers = false } = options
+    const { root, hasUsers = false } = options
+    const dist = join(root, 'dist')
     if (HIDDEN.test(`${dist}/`)) throw new Error(`${dist} is in a folder that the machine has of its own`)
     const problems: string[] = []
     for (const { own, enter } of hasUsers ? UNSHARE_MODES.slice(1) : UNSHARE_MODES) {

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { extendedTest } from '../extended.ts'
 import { runExecutable } from '../processes/executables.ts'
 
-const PROGRAM = fileURLToPath(new URL('./allocations-main.js', import.meta.url))
+const PROGRAM = fileURLToPath(new URL('./allocations-main.ts', import.meta.url))
 /** Compile synchronously and without inlining, whose budget lets unrelated calls change the result. */
 const COMPILING = ['--no-concurrent-recompilation', '--no-turbo-inlining']
 const FLAGS = ['--expose-gc', '--min-semi-space-size=128', '--max-semi-space-size=128', ...COMPILING]

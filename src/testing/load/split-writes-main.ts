@@ -1,4 +1,4 @@
-/** processes/node-main.ts with an injected bug: every socket write is split in two. */
+/** processes/node-main.js with an injected bug: every socket write is split in two. */
 import { Socket } from 'node:net'
 import { patch } from '../patch.ts'
 
@@ -14,4 +14,4 @@ patch(
       })
     },
 )
-await import('../processes/node-main.ts')
+await import(import.meta.resolve('../processes/node-main.js'))

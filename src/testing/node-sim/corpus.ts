@@ -31,7 +31,7 @@ export interface CorpusEntry {
   readonly probe: (reached: () => void) => () => void
 }
 
-export const CORPUS_SEEDS_FILE = new URL('../../../src/testing/node-sim/corpus-seeds.json', import.meta.url)
+export const CORPUS_SEEDS_FILE = new URL('./corpus-seeds.json', import.meta.url)
 
 const KiB = 1024
 const SLOW_READ_MS = 10

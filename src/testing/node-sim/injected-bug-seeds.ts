@@ -16,7 +16,7 @@ export interface InjectedBugCase {
   readonly finding: RegExp
 }
 
-export const SEEDS_FILE = new URL('../../../src/testing/node-sim/injected-bug-seeds.json', import.meta.url)
+export const SEEDS_FILE = new URL('./injected-bug-seeds.json', import.meta.url)
 /** A search misses a bug that one seed in twenty finds about once in 2,000 times. */
 export const SEARCHED_SEEDS = 150
 

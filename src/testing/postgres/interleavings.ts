@@ -16,9 +16,7 @@ import type { ReferenceServer } from './reference-server.ts'
 import { answerLines, type ScriptSession } from './scripts.ts'
 import type { WireAnswer, WireClient } from './wire-client.ts'
 
-export const INTERLEAVINGS = fileURLToPath(
-  new URL('../../../src/testing/postgres/interleavings/', import.meta.url),
-)
+export const INTERLEAVINGS = fileURLToPath(new URL('./interleavings/', import.meta.url))
 
 export interface InterleavedStep {
   readonly session: string

@@ -20,7 +20,7 @@ import { extensionOfType } from '../../sql/schema/extensions.ts'
 import { postgresTypeText, typeOfOid, withModifier } from '../../sql/types/postgres/builtin-types.ts'
 import type { WireAnswer, WireClient, WireColumn } from './wire-client.ts'
 
-export const SCRIPTS = fileURLToPath(new URL('../../../src/testing/postgres/scripts/', import.meta.url))
+export const SCRIPTS = fileURLToPath(new URL('./scripts/', import.meta.url))
 const MARK = '-->'
 const REFUSED = `${MARK} refused`
 const DIFFERS_IN_NEWER = /^-- Newer minor versions/m

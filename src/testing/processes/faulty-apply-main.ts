@@ -1,5 +1,5 @@
 /**
- * node-main.ts with injected bugs. A command whose first argument is `fault:KIND` misbehaves whenever it executes:
+ * node-main.js with injected bugs. A command whose first argument is `fault:KIND` misbehaves whenever it executes:
  * `throw`, `hang`, or a number of milliseconds for which it blocks.
  */
 import { readdirSync, readFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { patch } from '../patch.ts'
 
 /** The bundle has its own copy of the class, exported by one of its files under a generated name. */
 async function bundledEngine(): Promise<typeof KvEngine> {
-  const folder = new URL('../../program/', import.meta.url)
+  const folder = new URL('../../../dist/program/', import.meta.url)
   const { load } = await import(new URL('chunk-loader.js', folder).href)
   for (const file of readdirSync(folder).filter((name) => name.endsWith('.chunk.js'))) {
     const url = new URL(file, folder)
@@ -49,4 +49,4 @@ patch(
       return executeRead.call(this, command, ...rest)
     },
 )
-await import('./node-main.ts')
+await import(import.meta.resolve('./node-main.js'))

@@ -9,4 +9,4 @@ process.on('SIGUSR2', async () => {
   const codeBytes = code.code_and_metadata_size + code.bytecode_and_metadata_size
   console.log(JSON.stringify({ liveBytes: live, codeBytes, atMs: Date.now() }))
 })
-await import('./node-main.ts')
+await import(import.meta.resolve('./node-main.js'))

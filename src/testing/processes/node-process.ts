@@ -17,9 +17,9 @@ import { until } from './wait.ts'
 /** The entry point of this build. */
 export const ENTRY = fileURLToPath(new URL('./node-main.js', import.meta.url))
 /** The same with a skewed wall clock. */
-export const WRONG_CLOCK_ENTRY = fileURLToPath(new URL('./wrong-clock-main.js', import.meta.url))
+export const WRONG_CLOCK_ENTRY = fileURLToPath(new URL('./wrong-clock-main.ts', import.meta.url))
 /** The same with injected bugs in commands. */
-export const FAULTY_APPLY_ENTRY = fileURLToPath(new URL('./faulty-apply-main.js', import.meta.url))
+export const FAULTY_APPLY_ENTRY = fileURLToPath(new URL('./faulty-apply-main.ts', import.meta.url))
 const KEPT_OUTPUT = 200_000
 /** Timeout of one /readyz probe. Another probe follows. */
 const PROBE_MS = 2_000

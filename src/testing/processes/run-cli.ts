@@ -18,7 +18,7 @@ export interface CliOptions {
   readonly program?: 'kvorum' | 'kalam-cli'
 }
 
-const PROGRAM = new URL('../../program/main.js', import.meta.url).href
+const PROGRAM = new URL('../../../dist/program/main.js', import.meta.url).href
 /** Not an ES module, because worker threads would inherit --input-type and reject it. */
 const ENTRY = `import('${PROGRAM}').then(({ runCli }) => runCli(process.argv))`
 

@@ -115,7 +115,7 @@ const RUN_WORKER = `
   const [first, ...rest] = process.argv.slice(1)
   await runJob(first, { next: () => rest.shift() ?? null })`
 const USES_NODE = `
-  import { withSharedCluster } from '${new URL('./shared-cluster.js', import.meta.url)}'
+  import { withSharedCluster } from '${new URL('./shared-cluster.ts', import.meta.url)}'
   test('uses a node', () => withSharedCluster(1, async ({ nodes: [node] }) => {
     console.log('node', node.pid, node.options.data)
   }))`

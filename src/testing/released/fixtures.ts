@@ -13,8 +13,7 @@ import type { FixtureContents } from './contents.ts'
 import type { RecordedSession } from './replies.ts'
 import type { RecordedSqlSession } from './write-plans.ts'
 
-/** The source directory, because data files are not copied to dist/. */
-const FOLDER = fileURLToPath(new URL('../../../src/testing/released', import.meta.url))
+const FOLDER = fileURLToPath(new URL('.', import.meta.url))
 
 /** The first cluster version with backups. */
 export const BACKUP_LEVEL = 6

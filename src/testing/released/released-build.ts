@@ -62,7 +62,7 @@ async function stripTypes(root: string): Promise<void> {
   const { transformSync } = await import('rolldown/utils')
   const typescript = { onlyRemoveTypeImports: true, rewriteImportExtensions: 'rewrite' } as const
   for (const name of readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })) {
-    if (!name.endsWith('.ts') || name.endsWith('.test.ts')) continue
+    if (!/\.[jt]s$/.test(name) || name.endsWith('.test.ts')) continue
     const source = readFileSync(join(root, 'src', name), 'utf8')
     const { code, errors } = transformSync(name, source, { tsconfig: false, typescript })
     assert.deepEqual(errors, [])

@@ -32,7 +32,7 @@ import {
   withUnpacked,
 } from './stored-data.ts'
 
-const WRITER_ENTRY = fileURLToPath(new URL('./writer-main.js', import.meta.url))
+const WRITER_ENTRY = fileURLToPath(new URL('./writer-main.ts', import.meta.url))
 const DAY_MS = 86_400_000
 /** These changed the stored format of the clock and of table definitions. */
 const FORMAT_CHANGES = [WALL_TIME_LEVEL, POSTGRES_LEVEL]

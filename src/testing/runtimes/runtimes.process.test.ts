@@ -103,14 +103,14 @@ async function injectFaults(cluster: TestCluster, client: Client, signal: AbortS
 
 async function inProgram(plan: JourneyPlan, signal: AbortSignal): Promise<number[]> {
   const [program = '', ...flags] = PROGRAMS[plan.name] ?? []
-  const args = [...flags, here('./journey-main.js'), JSON.stringify(plan)]
+  const args = [...flags, here('./journey-main.ts'), JSON.stringify(plan)]
   const { stdout, stderr } = await promisify(execFile)(program, args, { env: RUNTIME_VARIABLES, signal })
   assert.equal(stderr, '')
   return (/^rounds (\S+)$/m.exec(stdout)?.[1] ?? '').split(',').map(Number)
 }
 
 async function inPage(plan: JourneyPlan, page: BrowserPage): Promise<number[]> {
-  await runInPage(page, './journey.js', `({ journeys }) => journeys(${JSON.stringify(plan)})`)
+  await runInPage(page, './journey.ts', `({ journeys }) => journeys(${JSON.stringify(plan)})`)
   const told = await until('the page to end', () => page.isClosed || (page.messages[0] ?? null), 500_000)
   assert(told !== true && told.kind === 'event', JSON.stringify(told))
   return told.data.split(',').map(Number)
@@ -148,7 +148,7 @@ test("over HTTP, a page's slow calls leave a connection free, so that its probes
       } })
       return (await Promise.all(Array.from({ length: 8 }, () => db.command(['INCR', 'slow'])))).sort()
     }`
-    await runInPage(page, '../../client/web.js', main)
+    await runInPage(page, '../../client/web.ts', main)
     await until('four answered probes', () => page.messages.length > 0)
     await node.command('CLIENT', 'UNPAUSE')
     await until('the calls to end', () => page.messages.length > 1)

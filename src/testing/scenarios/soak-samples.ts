@@ -7,7 +7,7 @@ import { cpuUs, summarize } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 
 /** A node must run this to be sampled. */
-export const SAMPLED_ENTRY = fileURLToPath(new URL('../processes/live-bytes-main.js', import.meta.url))
+export const SAMPLED_ENTRY = fileURLToPath(new URL('../processes/live-bytes-main.ts', import.meta.url))
 export const SHARDS = 2
 const MiB = 2 ** 20
 /** What a schema change adds to the catalog log (M7) and the audit log, which keep it beyond the run. */

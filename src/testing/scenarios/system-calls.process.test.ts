@@ -9,7 +9,7 @@ import { respLoad, times } from '../load/resp-load.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { ENTRY } from '../processes/node-process.ts'
 
-const SPLIT_WRITES = fileURLToPath(new URL('../load/split-writes-main.js', import.meta.url))
+const SPLIT_WRITES = fileURLToPath(new URL('../load/split-writes-main.ts', import.meta.url))
 const READS = 10_000
 /** One read of the request and one write of the reply, plus an allowance for the node's background work. */
 const MOST = 2.6

@@ -23,7 +23,7 @@ function hostScript(nodes: number): string {
       ms.push(performance.now() - startMs)
       return result
     }
-    const { open } = await timed(() => import('${new URL('../../embedded/index.js', import.meta.url)}'))
+    const { open } = await timed(() => import('${new URL('../../../dist/embedded/index.js', import.meta.url)}'))
     const server = await timed(() => open({ nodes: ${nodes} }))
     await timed(() => server.client.set('key', 1))
     await timed(() => server.close())

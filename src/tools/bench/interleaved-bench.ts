@@ -115,8 +115,12 @@ async function competitor(name: string): Promise<Competitor> {
 
 /** The entry point of the nodes of another built checkout. */
 export function entryOf(checkout: string): string {
-  const entry = join(resolve(checkout), 'dist', 'testing', 'processes', 'node-main.js')
-  assert.ok(existsSync(entry), `${checkout} is not a built checkout: ${entry} does not exist`)
+  // Releases up to cluster version 18 compile their tests into dist/.
+  const entry = ['src', 'dist']
+    .map((folder) => join(resolve(checkout), folder, 'testing', 'processes', 'node-main.js'))
+    .find((path) => existsSync(path))
+  const isBuilt = existsSync(join(checkout, 'dist', 'program', 'main.js'))
+  assert.ok(entry !== undefined && isBuilt, `${checkout} is not a built checkout`)
   return entry
 }
 

@@ -42,7 +42,7 @@ interface Server {
   readonly cpuUs: () => number
 }
 
-const INPUTS = new URL('../../../../src/tools/bench/app/', import.meta.url)
+const INPUTS = new URL('./', import.meta.url)
 /** PostgreSQL has no garbage collector whose work must average out, so its runs are shorter. */
 const POSTGRES_SHARE = 0.2
 
