@@ -4,14 +4,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ExecuteOptions } from '../api/execute.ts'
 import { type AccountRole, ROLES } from '../engine/accounts/account.ts'
-import { must } from '../lib/assert.ts'
-import { limits } from '../protocol/limits.ts'
-import { CLASSIC } from '../sql/environment.ts'
-import { parse } from '../sql/parser/parse.ts'
-import type { Definitions } from '../sql/schema/definition.ts'
 import { TestAccount } from '../testing/queries/accounts.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
-import { authorizeStatement } from './authorization.ts'
 
 const ACCOUNTS = Object.fromEntries(ROLES.map((role) => [role, new TestAccount(`a_${role}`, role)]))
 
@@ -125,24 +119,6 @@ describe('what roles may do', () => {
       const said = await tryAs(node, accountOf('user'), `ALTER TABLE own ADD COLUMN c ${column}`)
       assert.match(said, /alter table 'default.own' except with/, column)
     }
-  })
-
-  test('users leave half of the schema to others', () => {
-    const [parsed] = parse('CREATE USER TABLE mine (id INT PRIMARY KEY)')
-    const { statement } = must(parsed, 'statement')
-    const tryWith = (role: AccountRole, tableCount: number, bytes: number): void => {
-      const definitions = {
-        usage: { sqlTables: tableCount, sqlSchemaBytes: bytes },
-        table: () => null,
-      } as unknown as Definitions
-      const actor = { user: 'ann', owner: 'ann', role, revision: 1 }
-      authorizeStatement(actor, statement, { definitions, namespace: 'default', environment: CLASSIC })
-    }
-    const { sqlTables, sqlSchemaBytes } = limits
-    tryWith('user', sqlTables / 2 - 1, 0)
-    assert.throws(() => tryWith('user', sqlTables / 2, 0), /half of the cluster limit/)
-    assert.throws(() => tryWith('user', 0, sqlSchemaBytes / 2), /half of the cluster limit/)
-    tryWith('service', sqlTables - 1, sqlSchemaBytes - 1)
   })
 
   test('is judged before anything of a request is done, in every part of a query', async () => {

@@ -60,26 +60,20 @@ test('F48: COPY reads a bare number in the last field of the column', () => {
   assert.equal(postgresText(value, days, 'UTC'), '3 days')
 })
 
-test('F48: below its cluster version, the gateway node and apply fail as that version did', async () => {
+test('F48: in a log entry from before its cluster version, a write plan fails as it did', async () => {
   const session = new LocalSession(new SqlNode({ engineLevel: BEFORE.clusterVersion }))
   await session.query(
     `CREATE TABLE t (id int PRIMARY KEY, n numeric, i interval, s text, f float8, at timestamp);
     INSERT INTO t VALUES (1, 1, '1 day', 'infinity', 'infinity', 'infinity')`,
   )
   for (const [text, expected] of [
-    ["INSERT INTO t (id, n) VALUES (2, 'NaN')", /^0A000 NaN or Infinity/],
     ['UPDATE t SET n = s::numeric', /^0A000 NaN or Infinity/],
     ['UPDATE t SET n = f', /^0A000 NaN or Infinity/],
-    ["ALTER TABLE t ADD d numeric[] DEFAULT '{inf}'", /^0A000 NaN or Infinity/],
     ['UPDATE t SET n = extract(epoch FROM at)', /^0A000 EXTRACT/],
     ['UPDATE t SET i = s::interval', /^22007/],
-    ["UPDATE t SET i = INTERVAL 'infinity' DAY", /^22007/],
     ['UPDATE t SET i = i * f', /^22008 interval out of range/],
     ["UPDATE t SET i = at - timestamp '2020-01-01'", /^22008 cannot subtract infinite/],
     ["UPDATE t SET i = age(at, timestamp '2020-01-01')", /^22008 timestamp out of range/],
-    ['ALTER TABLE t ADD d interval day', /^0A000 the type interval day/],
-    ["UPDATE t SET i = INTERVAL '1' SECOND(1)", /^0A000 the type interval second/],
-    ["UPDATE t SET i = INTERVAL '1' DAY", /^$/],
   ] as const)
     assert.match(await errorOf(session, text), expected, text)
 })

@@ -1,6 +1,6 @@
 /** The SQL environment: what the meaning of a statement depends on, apart from the schema and its parameters. */
 
-import { RELEASE_19_LEVEL } from '../protocol/cluster-versions.ts'
+import { MINIMUM_LEVEL } from '../protocol/cluster-versions.ts'
 import type { PostgresVersion } from '../protocol/postgres-versions.ts'
 import type { Collation } from './types/sql-type.ts'
 
@@ -75,7 +75,7 @@ export interface TemporaryScope {
 
 export const CLASSIC: SqlEnvironment = {
   dialect: 'classic',
-  clusterVersion: RELEASE_19_LEVEL - 1,
+  clusterVersion: MINIMUM_LEVEL,
   database: DEFAULT_DATABASE,
   searchPath: [],
   timeZone: 'UTC',

@@ -1,3 +1,4 @@
+/** The options that queries, batches and live queries share. */
 import type { ClientOptions } from '../link/settings.ts'
 
 /** Options for any SQL statement. */

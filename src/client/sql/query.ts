@@ -125,7 +125,7 @@ async function send(
   }
 }
 
-/** With `hasMilliseconds`, the node refuses such a number as a timestamp. A node of the previous release is asked again. */
+/** With `hasMilliseconds`, the node refuses such a number as a timestamp. Version 18 is asked again without it. */
 export function askSql<Answer>(
   link: Link,
   request: LinkRequest,

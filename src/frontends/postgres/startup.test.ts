@@ -3,10 +3,9 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { FAILURES_MAX } from '../../engine/accounts/commands.ts'
 import { must } from '../../lib/assert.ts'
-import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
-import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+import { Passwords } from '../../services/accounts/passwords.ts'
+import type { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually, RawClient } from '../../testing/frontends/frontend-fixture.ts'
-import { realClock } from '../../testing/frontends/real-clock.ts'
 import { cancelRequest, exchange, query, SSL_REQUEST, transcript } from '../../testing/postgres/messages.ts'
 import { type PostgresFixture, postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 import { scramLogin } from '../../testing/postgres/scram-client.ts'
@@ -100,17 +99,17 @@ test('R19: an unknown name, a wrong password and a locked account look alike', a
   }
 })
 
-test('a password is normalized from cluster version 12 on, and older ones keep working', async (t) => {
-  const executor = new FakeExecutor({ clock: realClock, engineLevel: POSTGRES_LEVEL - 1 })
-  const fixture = await withUsers(t, executor)
+test('a password is normalized, and those that early releases stored as typed keep working', async (t) => {
+  const fixture = await withUsers(t)
   const redis = await fixture.client()
   const typed = 'Ⅸ'
   const send = async (...words: string[]): Promise<string> => {
     redis.command(...words.map((word) => Buffer.from(word)))
     return redis.replies()
   }
+  const asTyped = t.mock.method(Passwords.prototype, 'makePrepared', Passwords.prototype.make)
   assert.equal(await send('ACL', 'SETUSER', 'ann', 'resetpass', `>${typed}`), '+OK\r\n')
-  executor.engine.raiseLevel(POSTGRES_LEVEL)
+  asTyped.mock.restore()
   assert.match((await logIn(fixture, 'bob', 'two')).replies, LOGGED_IN)
   assert.equal((await logIn(fixture, 'ann', 'IX')).replies, 'E(28P01)')
   const authorization = `Basic ${Buffer.from(`ann:${typed}`).toString('base64')}`

@@ -77,7 +77,6 @@ const TRANSIENT = /^(08(?!P01)|40|53|55006|55P03|57|58(?!P01)|72|XX)/
 /** Such failures in other classes. */
 const TRANSIENT_FAILURES: readonly SqlFailure['code'][] = [
   'PRIVILEGES_CHANGED',
-  'NEEDS_ATOMIC_CHANGES',
   'TOO_MANY_CLAIMS',
   'TOO_MANY_BACKUPS',
   'TOO_MANY_EXPORTS',

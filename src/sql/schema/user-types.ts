@@ -1,3 +1,5 @@
+/** User-defined types (F10): the types that enums, composite types, domains, tables and views have in a schema. */
+
 import { declaredOid, typeOfOid } from '../types/postgres/builtin-types.ts'
 import {
   declaredCollation,

@@ -1,6 +1,7 @@
 /** Tests that no view, default or write plan can call a function that a node of an earlier release lacks. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { MINIMUM_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Dialect } from '../../sql/environment.ts'
 import { afterUpgrade, checkFunctionVersion, type NamedFunction } from '../../sql/functions/function.ts'
 import {
@@ -16,7 +17,7 @@ import {
 import { setFunctionNames, setFunctionsNamed } from '../../sql/functions/set-returning.ts'
 import { readFixture } from './fixtures.ts'
 
-const RECORDED_LEVEL = 18
+const RECORDED_LEVEL = MINIMUM_LEVEL
 
 function overloadsOf(name: string, dialect: Dialect): readonly NamedFunction[] {
   return [
@@ -28,7 +29,7 @@ function overloadsOf(name: string, dialect: Dialect): readonly NamedFunction[] {
   ]
 }
 
-test('R7: every name and signature that version 18 lacks belongs to a later cluster version', async () => {
+test('R7: every name and signature that the previous release lacks belongs to a later cluster version', async () => {
   const released = new Set((await readFixture('signatures', RECORDED_LEVEL)).signatures)
   const scalars = [...allFunctions, ...postgresFunctions].flatMap(({ names }) => names)
   const unguarded: string[] = []

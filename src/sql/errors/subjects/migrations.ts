@@ -16,12 +16,6 @@ export const migrationErrors = {
     hint: 'retry when it has ended; system.jobs lists it, and KILL JOB cancels it',
   },
   CHANGE_ROLLED_BACK: { number: 331, state: '40000', text: 'the schema change was rolled back: {0}' },
-  NEEDS_ATOMIC_CHANGES: {
-    number: 332,
-    state: '55000',
-    text: 'nothing was changed: {0} requires cluster version 10',
-    hint: 'finish upgrading the cluster, or split the statement',
-  },
   SCHEMA_CONFLICT: {
     number: 1400,
     state: '40001',

@@ -273,7 +273,7 @@ const LATER_KINDS: ReadonlySet<string | undefined> = new Set([
 ])
 
 /** The overloads for these types must not make a call ambiguous that an earlier release accepted. */
-export function isLaterKind(kind: ParameterType | undefined): boolean {
+function isLaterKind(kind: ParameterType | undefined): boolean {
   return LATER_KINDS.has(kind)
 }
 
