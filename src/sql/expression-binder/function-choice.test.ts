@@ -1,4 +1,4 @@
-/** Calls keep their released function where it is right, and replicas get a newer one only with its cluster version. */
+/** Calls keep their released function where it is right, and get a newer one elsewhere. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { boundExpression } from '../../testing/sql/expressions.ts'
@@ -7,19 +7,17 @@ import type { CallExpression, Expression } from '../expression/expression.ts'
 import { isStored, testOfInputs } from '../planner/index-matching.ts'
 import { TEXT } from '../types/sql-type.ts'
 
-test('Q2: the function of a call follows from its pattern and the cluster version', () => {
-  for (const [text, ...wanted] of [
-    [`'1'::jsonb @? '$.a'`, 1370, 1370],
-    [`'1'::jsonb @? ('$.' || 'a')`, 1370, 1370],
-    [`'1'::jsonb @? '$ ? (@ > 1)'`, 3311, 3310],
-    [`'1'::jsonb @? '$ like_regex "a"'`, 3311, 3311],
-    [`to_timestamp('1', 'US')`, 1582, 1582],
-    [`to_timestamp('1', 'FF3')`, 1582, 3333],
+test('Q2: the function of a call follows from its pattern', () => {
+  for (const [text, wanted] of [
+    [`'1'::jsonb @? '$.a'`, 1370],
+    [`'1'::jsonb @? ('$.' || 'a')`, 1370],
+    [`'1'::jsonb @? '$ ? (@ > 1)'`, 3310],
+    [`'1'::jsonb @? '$ like_regex "a"'`, 3311],
+    [`to_timestamp('1', 'US')`, 1582],
+    [`to_timestamp('1', 'FF3')`, 3333],
   ] as const) {
-    const numberAt = (clusterVersion: number): number =>
-      (boundExpression(text, [], undefined, { ...POSTGRES, clusterVersion }).expression as CallExpression)
-        .function
-    assert.deepEqual([16, 17].map(numberAt), wanted, text)
+    const call = boundExpression(text, [], undefined, POSTGRES).expression as CallExpression
+    assert.equal(call.function, wanted, text)
   }
 })
 
