@@ -4,7 +4,6 @@ import { test } from 'node:test'
 import type { Upload } from '../api/files.ts'
 import { STAGED_FILE_TTL_MS } from '../engine/files/commands.ts'
 import { must } from '../lib/assert.ts'
-import { FILES_LEVEL } from '../protocol/cluster-versions.ts'
 import { limits } from '../protocol/limits.ts'
 import { fileRefText } from '../sql/types/file-ref.ts'
 import { LOW_ROW_LIMIT, lowerLockLimits, lowerRowLimit } from '../testing/node-sim/transactions/row-limit.ts'
@@ -366,14 +365,10 @@ test('a dropped column and a purged user lose their files in several batches, an
   assert.equal(cluster.recordsAfter(4_000), ONE_FILE)
 })
 
-test('references that an earlier version stored can be read, copied, rewritten and replaced after the upgrade', () => {
-  const cluster = new FileCluster({ names: ['n1'], versions: { n1: FILES_LEVEL - 1 } })
+test('references without contents, as early releases stored them, can be read, copied, rewritten and replaced', () => {
+  const cluster = new FileCluster({ names: ['n1'] })
   cluster.dialect = 'postgres'
   cluster.rows(`CREATE TABLE docs ${COLUMNS}; INSERT INTO docs (id, a) VALUES (1, '${EXTERNAL}')`)
-  cluster.gateway.kill()
-  cluster.gateway.version = FILES_LEVEL
-  cluster.nodes.startAll()
-  cluster.nodes.until('the upgrade', () => cluster.gateway.node?.group.state.engineLevel === FILES_LEVEL)
   cluster.rows('UPDATE docs SET b = a; ALTER TABLE docs ALTER id TYPE text')
   assert.equal(cluster.download('docs', cluster.ref('SELECT a FROM docs')), 'FILE_NOT_FOUND')
   assert.equal(cluster.send('UPDATE docs SET a = FILE("a")', { a: 'x' }), 'ok')

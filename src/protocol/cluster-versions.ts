@@ -4,7 +4,7 @@
  * changes in what a command does, and new formats of the saved state and of tables. A cluster is at one version, and a
  * committed entry raises it once every member supports the next. engine/level.ts says which this binary supports.
  *
- * This is the whole list, oldest first. Up to version 18, a feature has its own constant. A later release has one,
+ * Oldest first. Up to version 18, a feature has its own constant if old data still needs it. A later release has one,
  * because the code that tests it shows the old and the new behavior side by side.
  */
 
@@ -98,8 +98,6 @@ export const FIXES_15_LEVEL = 15
 export const TOPICS_LEVEL = 16
 /** The contents of FILE columns are stored. */
 export const FILES_LEVEL = 16
-/** The type and the operators of pgvector. */
-export const VECTORS_LEVEL = 16
 /** Compaction, backup and export jobs, and storages in S3. */
 export const MAINTENANCE_LEVEL = 16
 
@@ -107,19 +105,10 @@ export const MAINTENANCE_LEVEL = 16
 export const SHARDS_LEVEL = 17
 /** The saved state and the `level` entry record the draft of an open version. */
 export const DRAFTS_LEVEL = 17
-/** Roles, owners, grants and policies (F24). */
-export const ROLES_LEVEL = 17
 /** Stored functions, procedures and triggers, with DISABLE TRIGGER ALL and the rules epoch. */
 export const ROUTINES_LEVEL = 17
 /** Temporary tables, views and sequences (F11). */
 export const TEMPORARY_LEVEL = 17
-/**
- * - Composite types, row types and domains (F10).
- * - The stored extensions other than `vector` (F22), such as citext.
- * - tsvector, tsquery, bit, varbit and regprocedure.
- * - jsonpath, and replicas evaluate more of a path than its accessors.
- */
-export const EXTENDED_TYPES_LEVEL = 17
 /**
  * - Materialized views (F12) and partitioned tables (F23).
  * - GIN indexes (F19). GiST and BRIN are accepted (F21).
@@ -139,10 +128,6 @@ export const SEQUENCE_LOCKS_LEVEL = 17
 export const BUSY_PERIOD_LEVEL = 17
 /** A schema job that a row has failed keeps the number and the values of the error. */
 export const JOB_CAUSE_LEVEL = 17
-/** DDL on sequences, types and extensions passes its idempotency key in its command, like other schema changes. */
-export const OBJECT_KEYS_LEVEL = 17
-/** The whole rows in a new view follow the columns of their tables. */
-export const VIEW_ROWS_LEVEL = 17
 /**
  * Rows have three bytes for the version of their table instead of two, and a table keeps its earlier versions only if
  * they fit into half of the schema.
@@ -159,36 +144,14 @@ export const FIXES_17_LEVEL = 17
 
 /** 18: `draw` can have an idempotency key, and a stored answer has the values that its write plans drew (R13). */
 export const KEYED_DRAWS_LEVEL = 18
-/** The target of a forwarded step refuses to run it if its session lacks the settings of an earlier step (R13). */
-export const INCOMPLETE_STEPS_LEVEL = 18
-/** The functions of uuid-ossp other than uuid_generate_v4(). */
-export const UUID_FUNCTIONS_LEVEL = 18
-/** More functions about the session and the catalogs, such as current_query() and pg_get_sequence_data(). */
-export const SYSTEM_FUNCTIONS_LEVEL = 18
-/** The settings of ALTER ROLE ALL (F27). */
-export const CLUSTER_SETTINGS_LEVEL = 18
-/** A write plan can require that the schema has not changed at all since its planning (F2). */
-export const SCHEMA_EPOCH_LEVEL = 18
-/** Every follower commits what the leader announces as synced, and needs no commit index for it (R22). */
-export const ANNOUNCED_SYNCS_LEVEL = 18
-/** A write under policies can be a write plan, whose template then has their checks (F28). */
-export const POLICY_PLANS_LEVEL = 18
 /** A large transaction commits through a layer (L5), and one owner's rows of a table have a lock (L3). */
 export const LAYERS_LEVEL = 18
 /** An index is built from sorted batches of entries, and a schema job records its progress (Q22). */
 export const BULK_BUILD_LEVEL = 18
-/** Views keep their options as written, and can have a check option, defaults and triggers (F35). */
-export const WRITTEN_VIEWS_LEVEL = 18
 /** Exclusion constraints (F36), and indexes on ranges with the methods GiST and SP-GiST (F45). */
 export const EXCLUSION_LEVEL = 18
-/** Tables, columns and B-trees keep the settings of PostgreSQL's storage, which have no effect (P26). */
-export const STORAGE_SETTINGS_LEVEL = 18
-/** Hash partitions, whose hidden checks call two new functions (F23). */
-export const HASH_PARTITIONS_LEVEL = 18
 /** A new hidden column needs no rewrite: rows can have trailers, and indexes the state `computing` (F16). */
 export const TRAILERS_LEVEL = 18
-/** Grants on columns, and members of pg_read_all_data and pg_write_all_data (F24). */
-export const COLUMN_GRANTS_LEVEL = 18
 /** Transactions have ids, which the rows of shared tables store (D21, D22), and the types of such ids exist. */
 export const TRANSACTION_IDS_LEVEL = 18
 /**
@@ -197,8 +160,6 @@ export const TRANSACTION_IDS_LEVEL = 18
  * - DUMP is charged for each field of a stream's entries.
  */
 export const FIXES_18_LEVEL = 18
-/** `hnsw` and `ivfflat` indexes, which have no entries (F21). */
-export const VECTOR_INDEXES_LEVEL = 18
 /** The type halfvec, also where the extension `vector` is already installed (F22). */
 export const HALFVEC_LEVEL = 18
 /** Arrays with several dimensions (P4). */
@@ -219,28 +180,12 @@ export const REFERENCE_POLICIES_LEVEL = 18
 export const SCRIPT_KEYSLOT_LEVEL = 18
 /** The extensions hstore and ltree, and their token extractors (F46). */
 export const HSTORE_LEVEL = 18
-/** CREATE AGGREGATE (F42). */
-export const USER_AGGREGATES_LEVEL = 18
-/** CREATE TEXT SEARCH CONFIGURATION (F43). */
-export const SEARCH_CONFIGS_LEVEL = 18
-/** Stored text can have the SQL of PostgreSQL 16 to 18, such as SQL/JSON, and a column can be virtual (P30). */
-export const NEWER_SQL_LEVEL = 18
 /** Logical replication: publications, slots, the replication log and exported snapshots (D1 to D7). */
 export const REPLICATION_LEVEL = 18
 /** The keys can have a size limit, and are counted, evicted or refused to keep it (D11 to D15). */
 export const EVICTION_LEVEL = 18
-/** In `classic`, `public` stands for `default` without a declared alias, also in forwarded and stored text (P3). */
-export const IMPLICIT_PUBLIC_LEVEL = 18
-/** Accounts of OIDC providers' users, and their tokens in tunnels (D29). */
-export const OIDC_LEVEL = 18
 /** NaN and infinity in `numeric`, infinite intervals, and intervals with fields (F48). */
 export const SPECIAL_VALUES_LEVEL = 18
-/** Columns of composite types and of arrays of domains (F10). */
-export const COMPOSITE_COLUMNS_LEVEL = 18
-/** The locales of databases, COLLATE and CREATE COLLATION (D16, D18, D20). */
-export const COLLATIONS_LEVEL = 18
-/** The cells and entries of vector indexes (D32). */
-export const TRAINED_INDEXES_LEVEL = 18
 
 /**
  * The minimum cluster version, which is that of the previous release. A binary that supports less is refused at the

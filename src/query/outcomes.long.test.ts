@@ -5,7 +5,6 @@ import { describe, type TestContext, test } from 'node:test'
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { SqlRunResult } from '../api/sql.ts'
 import { commandRow } from '../engine/commands/command-table.ts'
-import { ENGINE_LEVEL } from '../engine/level.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
 import { IndexBackfill } from '../services/jobs/index-backfill.ts'
 import { runLeaderJobs } from '../testing/leader-jobs.ts'
@@ -18,8 +17,8 @@ const BEFORE = [
   [2, 5, 'b'],
 ]
 
-async function withRows(engineLevel = ENGINE_LEVEL): Promise<SqlNode> {
-  const node = new SqlNode({ engineLevel })
+async function withRows(): Promise<SqlNode> {
+  const node = new SqlNode()
   await node.rows(
     `CREATE TABLE t (id INT PRIMARY KEY, n INT, s TEXT); INSERT INTO t VALUES (1, 1, 'a'), (2, 5, 'b')`,
   )
@@ -106,12 +105,6 @@ describe('R16: an error in a result undoes the statement or transaction', () => 
     const answer = await node.answer(`BEGIN; DELETE FROM t WHERE id = 2; SELECT ${aggregates} FROM t; COMMIT`)
     assert.equal(summary(answer), 'CPU_LIMIT 3 none')
     assert.deepEqual(await node.rows('SELECT COUNT(*) FROM t'), [[2]])
-  })
-
-  test('at cluster version 9 it fails after the commit, and the error says so', async () => {
-    const node = await withRows(9)
-    assert.equal(summary(await node.answer(`${DEBIT} RETURNING 1 / n`)), 'ANSWER_FAILED 1 applied')
-    assert.deepEqual(await node.rows('SELECT n FROM t WHERE id = 1'), [[0]])
   })
 })
 
@@ -240,14 +233,6 @@ describe('R13: a repeat gets the first answer and changes nothing', () => {
       })
     }
   }
-
-  test('also of a schema statement that ran at cluster version 9', async () => {
-    const node = await withRows(9)
-    const repeat = async () => summary(await ask(node, 'ALTER TABLE t ADD COLUMN x INT'))
-    assert.equal(await repeat(), 'ok applied')
-    node.executor.engine.raiseLevel(ENGINE_LEVEL)
-    assert.equal(await repeat(), 'ok applied')
-  })
 
   test('also if both copies of a schema statement run at once', async (t) => {
     const node = await withRows()
