@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { EXCLUSION_LEVEL } from '../../protocol/cluster-versions.ts'
 import {
   LOW_ROW_LIMIT,
   lowerBackfillLimits,
@@ -13,7 +12,6 @@ import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
 import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 import { CountingSession } from '../../testing/queries/counting-session.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { pick } from '../../testing/random-choice.ts'
 
 const MANY = 5 * LOW_ROW_LIMIT
@@ -211,12 +209,4 @@ test('F36: COPY keeps no overlap, whether it is small or large', async (t) => {
       )
     }
   }
-})
-
-test('F36, F45: the other operators and SP-GiST require their cluster version', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: EXCLUSION_LEVEL - 1 }))
-  assert.equal(await run(session, 'CREATE EXTENSION btree_gist; CREATE TABLE t (n int)'), '')
-  assert.equal(await run(session, 'ALTER TABLE t ADD EXCLUDE USING gist (n WITH <>)'), '0A000')
-  assert.equal(await run(session, 'CREATE INDEX ON t USING spgist (n)'), '0A000')
-  assert.equal(await run(session, 'CREATE INDEX ON t USING brin ((n::text))'), '0A000')
 })

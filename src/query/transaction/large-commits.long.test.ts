@@ -1,16 +1,14 @@
 /** Large commits (O16, O17), with the limits on rows and locks at a hundredth of their size. */
 
 import assert from 'node:assert/strict'
-import { after, before, type TestContext, test } from 'node:test'
+import { after, before, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
-import { LARGE_COMMITS_LEVEL, LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
-import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
-// No table with rows may be copied unasked, so a change that succeeds was made in place.
 let restoreLimits = (): void => {}
 before(() => {
   restoreLimits = lowerLimits({
@@ -42,19 +40,7 @@ async function run(session: LocalSession, ...statements: string[]): Promise<stri
   return cells
 }
 
-let engineLevel: number = LAYERS_LEVEL - 1
-
-/** For what also holds with layers. The other tests are about copies, and the limits that they lift (L15). */
-function testBothVersions(title: string, body: (t: TestContext) => Promise<void>): void {
-  test(title, body)
-  test(`${title}, with layers`, (t) => {
-    engineLevel++
-    t.after(() => engineLevel--)
-    return body(t)
-  })
-}
-
-const connect = (): LocalSession => new LocalSession(new SqlNode({ engineLevel }).withBackfill())
+const connect = (): LocalSession => new LocalSession(new SqlNode().withBackfill())
 
 async function open(...setup: string[]): Promise<LocalSession> {
   const session = connect()
@@ -68,49 +54,27 @@ async function untilWaiting({ node }: LocalSession, count: number): Promise<void
   while (node.executor.engine.locks.stats.waiters < count) await setImmediate()
 }
 
-/** The statements in the hint of a refusal, which must come before any table is locked for a copy. */
-async function remedyOf(session: LocalSession, sql: string): Promise<string[]> {
-  const { locks } = session.node.executor.engine
-  const { exclusiveObjectGrants } = locks
-  const connection = await session.connection()
-  const output = new RecordedOutput(connection)
-  connection.query(sql, output)
-  const error = await output.ended
-  assert.deepEqual([error?.code, locks.exclusiveObjectGrants], ['54000', exclusiveObjectGrants])
-  return `${error?.hint?.split(': ').at(-1)}`.split('; ')
-}
-
-testBothVersions(
-  'O16: every route changes the most rows in place, and checks their keys as a set',
-  async () => {
-    const a = await open()
-    for (const statements of [
-      ['UPDATE t SET id = id + 1, a = 601 - a WHERE id > 200'],
-      ['BEGIN', 'UPDATE t SET id = id + 1 WHERE id > 202', 'ROLLBACK'],
-      ['BEGIN', 'UPDATE t SET a = 601 - a WHERE id > 200', 'COMMIT'],
-      ['UPDATE t SET b = 601 - t.b FROM t other WHERE other.id = t.id AND t.id > 200'],
-      ['WITH gone AS (DELETE FROM t WHERE id <= 100 RETURNING id) INSERT INTO t SELECT -id FROM gone'],
-      [`INSERT INTO t VALUES ${Array.from({ length: 200 }, (_, at) => `(${1_000 + at})`)}`],
-    ])
-      assert.equal(await run(a, ...statements), '', `${statements}`)
-    const idempotency = { key: Buffer.from('k'), fingerprint: Buffer.from('f') }
-    for (let round = 0; round < 2; round++)
-      assert.equal(
-        (await a.node.answer(insert(2_000, 200), [], {}, { dialect: 'postgres', idempotency })).error,
-        null,
-      )
-    assert.equal(await run(a, 'SELECT a, b, (SELECT count(*) FROM t) FROM t WHERE id = 401'), '400,201,800')
-  },
-)
-
-testBothVersions('O16: `classic` and older clusters keep the lower limit', async () => {
-  assert.match(await (await open()).node.message("UPDATE t SET v = '' WHERE id <= 51"), /sqlChangedRows/)
-  const old = new LocalSession(new SqlNode({ engineLevel: LARGE_COMMITS_LEVEL - 1 }))
-  assert.equal(await run(old, TABLE, insert(1, 50)), '')
-  assert.equal(await run(old, insert(51, 51)), '54000')
+test('O16: every route changes the most rows in place, and checks their keys as a set', async () => {
+  const a = await open()
+  for (const statements of [
+    ['UPDATE t SET id = id + 1, a = 601 - a WHERE id > 200'],
+    ['BEGIN', 'UPDATE t SET id = id + 1 WHERE id > 202', 'ROLLBACK'],
+    ['BEGIN', 'UPDATE t SET a = 601 - a WHERE id > 200', 'COMMIT'],
+    ['UPDATE t SET b = 601 - t.b FROM t other WHERE other.id = t.id AND t.id > 200'],
+    ['WITH gone AS (DELETE FROM t WHERE id <= 100 RETURNING id) INSERT INTO t SELECT -id FROM gone'],
+    [`INSERT INTO t VALUES ${Array.from({ length: 200 }, (_, at) => `(${1_000 + at})`)}`],
+  ])
+    assert.equal(await run(a, ...statements), '', `${statements}`)
+  const idempotency = { key: Buffer.from('k'), fingerprint: Buffer.from('f') }
+  for (let round = 0; round < 2; round++)
+    assert.equal(
+      (await a.node.answer(insert(2_000, 200), [], {}, { dialect: 'postgres', idempotency })).error,
+      null,
+    )
+  assert.equal(await run(a, 'SELECT a, b, (SELECT count(*) FROM t) FROM t WHERE id = 401'), '400,201,800')
 })
 
-testBothVersions('O16: cascades fire triggers and publish to topics', async () => {
+test('O16: cascades fire triggers and publish to topics', async () => {
   const a = await open(
     ...FAMILY,
     'INSERT INTO c SELECT n, 1 FROM generate_series(1, 66) n',
@@ -126,24 +90,6 @@ testBothVersions('O16: cascades fire triggers and publish to topics', async () =
   assert.equal('rows' in messages && messages.rows.length, 66)
 })
 
-test('O17: a larger change is refused before any copy, with statements that work', async () => {
-  const a = await open(
-    ...FAMILY,
-    ...[0, 1, 2].map((t) => `INSERT INTO c SELECT n + 150 * ${t}, ${t + 1} FROM generate_series(1, 150) n`),
-    'INSERT INTO g SELECT id FROM c WHERE t = 1',
-  )
-  for (const sql of ["UPDATE t SET v = ''", 'DELETE FROM t WHERE id IN (2, 3)'])
-    assert.equal(await run(a, ...(await remedyOf(a, sql)), sql, 'ROLLBACK'), '')
-  for (const id of [2, 3]) await run(a, `UPDATE c SET t = 4 WHERE t = ${id}`)
-  for (const [sql, id] of [
-    ['DELETE FROM t WHERE id = 1', '1'],
-    ['DELETE FROM t WHERE id IN (4, 5)', '4'],
-  ] as const) {
-    const remedy = (await remedyOf(a, sql)).map((each) => each.replace('$1', id))
-    assert.equal(await run(a, ...remedy, 'RESET wide_statements', sql), '')
-  }
-})
-
 test('O16: a holder escalates its largest table, and a savepoint brings back its row locks', async () => {
   const a = await open('CREATE TABLE other (id int PRIMARY KEY)')
   const b = another(a)
@@ -152,14 +98,13 @@ test('O16: a holder escalates its largest table, and a savepoint brings back its
   assert.equal(await run(a, insert(1_000, 90), 'INSERT INTO other VALUES (1)', TABLE_LOCKS), 't')
   const blocked = lock(300)
   await untilWaiting(a, 1)
-  assert.equal(await run(a, insert(2_000, 20)), '54000', 'the table lock is no consent to a copy')
   await run(a, 'ROLLBACK TO s')
   assert.deepEqual([await blocked, await lock(1)], ['300', '55P03'])
   assert.equal(await run(a, 'SELECT count(*) FROM (SELECT FROM t FOR UPDATE NOWAIT) s'), '400')
-  assert.equal(await run(a, 'LOCK TABLE t', insert(2_000, 200), 'COMMIT'), '')
+  assert.equal(await run(a, insert(2_000, 200), 'COMMIT'), '')
 })
 
-testBothVersions('O16: statements that escalate on one table do not deadlock', async () => {
+test('O16: statements that escalate on one table do not deadlock', async () => {
   const a = await open('BEGIN', insert(0, 1))
   const updates = [0, 1, 2].map((part) =>
     run(another(a, 2 + part), `UPDATE t SET a = -a, b = -b FROM (VALUES (3)) m (n) WHERE id % n = ${part}`),
@@ -170,7 +115,7 @@ testBothVersions('O16: statements that escalate on one table do not deadlock', a
   assert.equal(await run(a, 'SELECT count(*) FROM t WHERE a < 0'), '400')
 })
 
-testBothVersions('O16: a statement that waits to escalate leaves its rows to the other writers', async () => {
+test('O16: a statement that waits to escalate leaves its rows to the other writers', async () => {
   const a = await open('BEGIN', insert(0, 1))
   const large = run(
     another(a),
@@ -191,15 +136,15 @@ test('O16: a holder escalates a table that it writes before one that it only ref
   assert.equal(await run(a, 'BEGIN', pairs, TABLE_LOCKS), 'pair')
 })
 
-test('O16: a per-user table takes the most rows, and never escalates', async () => {
+test('O16: a per-user table takes the most rows, and is never locked as a whole', async () => {
   const a = await open()
   await a.node.rows("CREATE TABLE own (id INT PRIMARY KEY, a INT UNIQUE) WITH (TYPE = 'USER')")
   assert.equal(await run(a, 'BEGIN', 'INSERT INTO own SELECT generate_series(1, 200)', TABLE_LOCKS), '')
   assert.equal(await run(a, 'COMMIT', 'UPDATE own SET a = id'), '')
-  assert.equal(await run(a, 'BEGIN', 'UPDATE own SET a = -id'), '53200')
+  assert.equal(await run(a, 'BEGIN', 'UPDATE own SET a = -id', TABLE_LOCKS), '')
 })
 
-testBothVersions('O16: transactions that fill the lock table take turns, and all commit', async (t) => {
+test('O16: transactions that fill the lock table take turns, and all commit', async (t) => {
   t.after(lowerLimits({ sqlLockTableBytes: 60_000 }))
   const a = await open()
   const sessions = Array.from({ length: 12 }, (_, at) => another(a, 2 + at))
@@ -215,6 +160,13 @@ testBothVersions('O16: transactions that fill the lock table take turns, and all
   )
   assert.equal(await run(a, 'SELECT count(*) FROM t'), '880')
 })
+
+/** A session of the role `user`, whose transactions must fit one commit. */
+async function asUser(root: LocalSession): Promise<LocalSession> {
+  await root.node.rows("CREATE USER ann WITH PASSWORD 'secret-1'")
+  assert.equal(await run(root, 'GRANT ALL ON ALL TABLES IN SCHEMA public TO ann'), '')
+  return new LocalSession(root.node, { principal: await root.node.principalOf('ann'), processId: 2 })
+}
 
 const times = (count: number, sql: (at: number) => string[]): string[] =>
   Array.from({ length: count }, (_, at) => sql(at)).flat()
@@ -235,7 +187,8 @@ for (const [name, [setup, change]] of Object.entries(EXPENSIVE)) {
   test(`O16: a statement, and not COMMIT, finds that the ${name} are too much`, async () => {
     const byName = name === 'deleted rows' ? { sqlChangedBytes: 200_000 } : { commandCost: 15_000_000 }
     for (const lowered of [byName, { commandMemoryBytes: 900_000 }]) {
-      const a = await open(...setup, 'BEGIN')
+      const a = await asUser(await open(...setup))
+      await run(a, 'BEGIN')
       const restore = lowerLimits(lowered)
       let [rows, error] = [0, '']
       for (; error === ''; rows += 10)
@@ -249,9 +202,11 @@ for (const [name, [setup, change]] of Object.entries(EXPENSIVE)) {
 }
 
 test('O16: the forecast adds up changes to different indexes of a row, but not repeated ones', async (t) => {
-  const a = await open(
-    `CREATE TABLE c (${times(8, (at) => [`k${at} int REFERENCES t (a)`])}, id int PRIMARY KEY)`,
-    'INSERT INTO c (id) SELECT generate_series(1, 100)',
+  const a = await asUser(
+    await open(
+      `CREATE TABLE c (${times(8, (at) => [`k${at} int REFERENCES t (a)`])}, id int PRIMARY KEY)`,
+      'INSERT INTO c (id) SELECT generate_series(1, 100)',
+    ),
   )
   t.after(lowerLimits({ commandMemoryBytes: 900_000 }))
   assert.equal(await run(a, 'BEGIN', ...times(8, (at) => [`UPDATE c SET k0 = id + ${at}`])), '')
@@ -259,7 +214,7 @@ test('O16: the forecast adds up changes to different indexes of a row, but not r
   assert.equal(await run(a, 'ROLLBACK TO s', 'COMMIT'), '')
 })
 
-testBothVersions('O16: the forecast includes foreign keys that are added after the rows', async (t) => {
+test('O16: the forecast includes foreign keys that are added after the rows', async (t) => {
   const a = await open('BEGIN', `CREATE TABLE c (${times(10, (at) => [`k${at} int`])})`)
   t.after(lowerLimits({ commandMemoryBytes: 900_000 }))
   const load = `INSERT INTO c SELECT ${times(10, () => ['n'])} FROM generate_series(1, 100) n`
@@ -267,25 +222,23 @@ testBothVersions('O16: the forecast includes foreign keys that are added after t
   assert.equal(await run(a, load, ...keys, 'COMMIT', 'SELECT count(*) FROM c'), '100')
 })
 
-test('O17: a change that is too expensive for one command runs in batches on a copy', async (t) => {
+test('L4: a change that is too expensive for one command runs in batches', async (t) => {
   const a = await open()
   t.after(lowerLimits({ sqlChangedRows: 20, commandCost: 6_000_000 }))
-  const { id } = a.node.table('t')
   assert.equal(
     await run(a, 'UPDATE t SET a = -a WHERE id <= 200', 'SELECT count(*) FROM t WHERE a < 0'),
     '200',
   )
-  assert.notEqual(a.node.table('t').id, id)
 })
 
-test('O17: so does one whose deferred keys are too expensive', async (t) => {
+test('L4: so does one whose deferred keys are too expensive', async (t) => {
   const keys = times(16, (at) => [`k${at} int DEFAULT 1 REFERENCES t INITIALLY DEFERRED`])
   const a = await open(`CREATE TABLE c (${keys})`, 'INSERT INTO c DEFAULT VALUES')
   t.after(lowerLimits({ sqlChangedRows: 20, commandCost: 12_000_000 }))
   assert.equal(await run(a, 'DELETE FROM t WHERE id > 200', 'SELECT count(*) FROM t'), '200')
 })
 
-testBothVersions('O16: the batches of a statement behave as one statement', async () => {
+test('O16: the batches of a statement behave as one statement', async () => {
   const a = await open(
     'CREATE TABLE tree (id int PRIMARY KEY, up int REFERENCES tree, at timestamptz DEFAULT now())',
     'INSERT INTO tree SELECT -generate_series(1, 20)',
@@ -318,7 +271,7 @@ testBothVersions('O16: the batches of a statement behave as one statement', asyn
   }
 })
 
-testBothVersions('O16: no local run of a large statement does more than a batch', async (t) => {
+test('O16: no local run of a long statement does more than a batch', async (t) => {
   const a = await open()
   const runs = t.mock.method(TableRows.prototype, 'change')
   for (const sql of [
@@ -330,28 +283,21 @@ testBothVersions('O16: no local run of a large statement does more than a batch'
   assert.equal(Math.max(...runs.mock.calls.map(({ arguments: [changes] }) => changes.length)), 10)
 })
 
-testBothVersions(
-  'O17: a load into an empty table uses a copy, unless the table has another writer',
-  async () => {
-    for (const statements of [
-      [insert(1, 60)],
-      [`INSERT INTO t VALUES ${times(60, (at) => [`(${at + 1})`])}`],
-      ['BEGIN', insert(1, 50), insert(51, 10), 'COMMIT'],
-    ])
-      for (const hasRival of [false, true]) {
-        const a = connect()
-        await run(a, TABLE)
-        if (hasRival) await run(another(a), 'BEGIN', insert(0, 1))
-        const { id } = a.node.table('t')
-        assert.equal(await run(a, ...statements, 'SELECT count(*) FROM t'), '60')
-        assert.equal(a.node.table('t').id === id, hasRival)
-      }
-  },
-)
+test('L13: a large insert into an empty table is a load, unless the table has another writer', async () => {
+  for (const statements of [[insert(1, 60)], [`INSERT INTO t VALUES ${times(60, (at) => [`(${at + 1})`])}`]])
+    for (const hasRival of [false, true]) {
+      const a = connect()
+      await run(a, TABLE)
+      if (hasRival) await run(another(a), 'BEGIN', insert(0, 1))
+      const { id } = a.node.table('t')
+      assert.equal(await run(a, ...statements, 'SELECT count(*) FROM t'), '60')
+      assert.equal(a.node.table('t').id === id, hasRival)
+    }
+})
 
-test('O17: repeated large updates under savepoints turn to a copy before memory runs out', async (t) => {
+test('L1: repeated large updates under savepoints spill before memory runs out', async (t) => {
   const a = await open("UPDATE t SET v = repeat('x', 600) WHERE id <= 200")
-  t.after(lowerLimits({ queryBytes: 670_000, sqlChangedBytes: 167_000 }))
+  t.after(lowerLimits({ queryBytes: 670_000, sqlChangedBytes: 167_000, sqlWriteSetBytes: 84_000 }))
   const update = (rows: number): string => `UPDATE t SET a = a + 1000 WHERE id <= ${rows}`
   const updates = [
     update(200),

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -78,14 +77,14 @@ test('O17: a load into an empty table skips no sequence values', async () => {
   assert.equal(await run(a, 'SELECT max(id) FROM d'), '60')
 })
 
-test('O17: a load that needs a copy copes with foreign keys that have changed since its snapshot', async () => {
+test('a large insert copes with foreign keys that have changed since its snapshot', async () => {
   for (const [change, expected] of [
     ['DROP TABLE t CASCADE', '222'],
     ['DROP TABLE t, d', '40001'],
     ['ALTER TABLE d ADD u int UNIQUE; CREATE TABLE c (u int REFERENCES d (u))', '222'],
   ] as const) {
-    const old = new LocalSession(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }).withBackfill())
-    const [a, b] = await openOn(old, 'ALTER TABLE d ADD FOREIGN KEY (v) REFERENCES t', load(300, 320))
+    const session = new LocalSession(new SqlNode().withBackfill())
+    const [a, b] = await openOn(session, 'ALTER TABLE d ADD FOREIGN KEY (v) REFERENCES t', load(300, 320))
     await run(a, SNAPSHOT)
     assert.equal(await run(b, change), '')
     assert.equal(await run(a, load(1, 201), 'COMMIT', 'SELECT count(*) FROM d'), expected, change)

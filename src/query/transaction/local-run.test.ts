@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { SEQUENCE_LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { CountingSession } from '../../testing/queries/counting-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -13,8 +12,8 @@ const INSERT = 'INSERT INTO child (parent) VALUES (1) RETURNING id'
 const UPDATE = 'UPDATE parent SET n = n + 1 WHERE id = 1 RETURNING n'
 
 /** The first session is in a transaction block. */
-async function sessions(engineLevel = SEQUENCE_LOCKS_LEVEL): Promise<[CountingSession, CountingSession]> {
-  const node = new SqlNode({ engineLevel }).withBackfill()
+async function sessions(): Promise<[CountingSession, CountingSession]> {
+  const node = new SqlNode().withBackfill()
   const first = new CountingSession(node)
   await first.run(
     'CREATE TABLE parent (id int PRIMARY KEY, n int)',
@@ -61,12 +60,6 @@ test('O15: an insert, an update and a commit take three commands and two attempt
   await session.run(INSERT, UPDATE, 'COMMIT')
   assert.deepEqual(roundTrips(session), ['lock', 'lock', 'held'])
   assert.equal(attempts.mock.callCount(), 2)
-})
-
-test('O15: an earlier cluster version draws separately', async () => {
-  const [session] = await sessions(SEQUENCE_LOCKS_LEVEL - 1)
-  await session.run(INSERT)
-  assert.deepEqual(roundTrips(session), ['draw', 'lock'])
 })
 
 test('O15: concurrent inserts on one node predict different values', async () => {

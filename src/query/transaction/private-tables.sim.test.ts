@@ -37,30 +37,30 @@ interface Load {
 }
 
 const CONTENT = `
-  SELECT (SELECT count(*) || ' ' || sum(v) FROM t WHERE v >= 0), (SELECT count(*) || ' ' || sum(id) FROM u),
+  SELECT (SELECT count(*) || ' ' || coalesce(sum(v), 0) FROM t WHERE v >= 0), (SELECT count(*) || ' ' || coalesce(sum(id), 0) FROM u),
     (SELECT string_agg(indexname, ' ' ORDER BY indexname) FROM pg_indexes WHERE tablename = 't')`
 
 const LOADS: Record<string, Load> = {
   COPY: {
     setUp: `
       CREATE TABLE u (id int PRIMARY KEY); CREATE TABLE t (id int PRIMARY KEY, v int REFERENCES u);
-      CREATE INDEX by_v ON t (v); INSERT INTO u VALUES (1), (2); INSERT INTO t VALUES (0, 1)`,
+      CREATE INDEX by_v ON t (v); INSERT INTO u VALUES (1), (2)`,
     text: 'COPY t FROM STDIN',
     input: Array.from({ length: 30 }, (_, at) => `${at + 1}\t2\n`).join(''),
     answer: 'COPY 30',
-    before: '1 1,2 3,by_v t_pkey',
-    after: '31 61,2 3,by_v t_pkey',
+    before: '0 0,2 3,by_v t_pkey',
+    after: '30 60,2 3,by_v t_pkey',
   },
-  // Two tables become private, and the upsert replaces a row that is staged already.
+  // Two tables become private, and the commit stages the upsert, which replaces a row that is staged already.
   'INSERT … SELECT': {
     setUp: `
-      CREATE TABLE t (id int PRIMARY KEY, v int); CREATE INDEX by_v ON t (v); INSERT INTO t VALUES (1, 1);
-      CREATE TABLE u (id int REFERENCES t DEFERRABLE INITIALLY DEFERRED); INSERT INTO u VALUES (1)`,
+      CREATE TABLE t (id int PRIMARY KEY, v int); CREATE INDEX by_v ON t (v);
+      CREATE TABLE u (id int REFERENCES t DEFERRABLE INITIALLY DEFERRED)`,
     text: `
-      INSERT INTO u SELECT generate_series(2, 14);
-      INSERT INTO t SELECT id, 2 FROM u ON CONFLICT (id) DO UPDATE SET v = 3`,
-    answer: 'INSERT 0 13,INSERT 0 14',
-    before: '1 1,1 1,by_v t_pkey',
+      INSERT INTO u SELECT generate_series(1, 14); INSERT INTO t SELECT id, 2 FROM u;
+      INSERT INTO t VALUES (1, 2) ON CONFLICT (id) DO UPDATE SET v = 3`,
+    answer: 'INSERT 0 14,INSERT 0 14,INSERT 0 1',
+    before: '0 0,0 0,by_v t_pkey',
     after: '14 29,14 105,by_v t_pkey',
   },
   // The commit also carries a row of a table that is not private.

@@ -78,21 +78,6 @@ test('D22: a trailer follows xmin, and both stay readable', async () => {
   assert.equal(await runAll(session, 'SELECT xmin FROM t'), before)
 })
 
-test('D21, D22: an upgrade brings ids, also to an open transaction, and older rows report 2', async () => {
-  const node = new SqlNode({ clock: realClock, engineLevel: TRANSACTION_IDS_LEVEL - 1 })
-  const [session, other] = [await open(node), new LocalSession(node)]
-  for (const item of ['xmin', 'min(ctid) IS NULL', 'txid_current()', "'3'::xid8", 'pg_current_snapshot()'])
-    assert.equal(await runAll(session, `SELECT ${item} FROM t`), '0A000', item)
-  assert.equal(await runAll(other, 'BEGIN', 'UPDATE t SET n = 1 WHERE id = 1'), '')
-  node.executor.engine.raiseLevel(TRANSACTION_IDS_LEVEL)
-  assert.equal(await runAll(other, 'UPDATE t SET n = 2 WHERE id = 1', 'SELECT xmin FROM t WHERE id = 1'), '3')
-  assert.equal(
-    await runAll(session, 'UPDATE t SET n = 1 WHERE id = 3', 'SELECT pg_current_snapshot()'),
-    '3:5:3',
-  )
-  assert.equal(await runAll(other, 'COMMIT', 'SELECT xmin, n, note FROM t'), '3,2,a 2,0, 4,1,c')
-})
-
 test('D21: the saved state has the counter and the open ids, and a restore skips ahead', async (t) => {
   const node = new SqlNode({ clock: realClock })
   const { engine } = node.executor

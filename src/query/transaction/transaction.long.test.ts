@@ -1,7 +1,6 @@
 /** Write sets: what a transaction reads of its own changes, what it commits, and its limits. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
@@ -75,9 +74,14 @@ test('P11: generated keys stay the same across attempts, and the commit assigns 
   assert.deepEqual(await rows(b, 'SELECT n FROM t ORDER BY _seq'), [['2'], ['1'], ['3']])
 })
 
+async function userOf(node: SqlNode): Promise<LocalSession> {
+  await node.rows("CREATE USER ann WITH PASSWORD 'secret-1'")
+  return new LocalSession(node, { principal: await node.principalOf('ann') })
+}
+
 test('Q8: the statement that makes a write set too large fails, and a savepoint keeps the rest', async (t) => {
   t.after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 200 }))
-  const a = new LocalSession(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }))
+  const a = await userOf(new SqlNode())
   await a.node.rows('CREATE USER TABLE t (id INT PRIMARY KEY, v TEXT)')
   await rows(a, 'BEGIN')
   await rows(a, `INSERT INTO t SELECT generate_series(1, ${limits.sqlCommitRows})`)
@@ -94,13 +98,14 @@ test('Q8: the statement that makes a write set too large fails, and a savepoint 
   assert.deepEqual(await rows(a, 'SELECT count(*), count(v) FROM t'), [[`${limits.sqlCommitRows}`, '0']])
 })
 
-for (const [engineLevel, expected] of [
-  [LAYERS_LEVEL - 1, [undefined, '53', '25']],
-  [LAYERS_LEVEL, [undefined]],
+for (const [role, expected] of [
+  ['user', [undefined, '53', '25']],
+  ['root', [undefined]],
 ] as const)
-  test(`Q11, L1: the versions that savepoints keep count as memory, or spill (version ${engineLevel})`, async () => {
-    const a = new LocalSession(new SqlNode({ engineLevel }))
-    await rows(a, "CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t VALUES (1, '')")
+  test(`Q11, L1: the versions that savepoints keep count as memory, or spill (${role})`, async () => {
+    const a = role === 'user' ? await userOf(new SqlNode()) : new LocalSession()
+    await a.node.rows('CREATE USER TABLE t (id INT PRIMARY KEY, v TEXT)')
+    await rows(a, "INSERT INTO t VALUES (1, '')")
     const rewrite = "UPDATE t SET v = repeat('x', 8000000)"
     await rows(a, 'BEGIN')
     for (let round = 0; round < 10; round++) await rows(a, `SAVEPOINT s; ${rewrite}; RELEASE s`)

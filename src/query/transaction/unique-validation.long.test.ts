@@ -2,14 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
 import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 after(lowerRowLimit())
 
@@ -96,9 +94,4 @@ test('F14, Q12: in a user table, values are unique for each owner', async () => 
   assert.equal(await run(root, 'ALTER TABLE t ADD UNIQUE (v) DEFERRABLE'), '23505')
   assert.equal(await run(root, 'ALTER TABLE t ADD UNIQUE (u) DEFERRABLE', 'INSERT INTO t VALUES (2, 2)'), '')
   assert.equal(await run(user, 'INSERT INTO t VALUES (3, 2)'), '23505')
-})
-
-test('F14: deferrable unique constraints require their cluster version', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: EXTENDED_DDL_LEVEL - 1 }))
-  assert.equal(await run(session, table('DEFERRABLE')), '0A000')
 })

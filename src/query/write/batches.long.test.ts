@@ -34,11 +34,10 @@ test('Q8: each row of a wide UPDATE or DELETE is changed once, when the request 
   for (const columns of ['id INT PRIMARY KEY, n INT', 'id INT, n INT']) {
     const node = await numbers(columns)
     const update = 'UPDATE plain.t SET n = n + 1 WHERE n > 0'
-    assert.match(String(await run(node, update)), /^the statement would change \d+ rows/)
     assert.equal(await run(node, WIDE + update), ROWS)
     assert.deepEqual(await node.rows('SELECT MIN(n), MAX(n), COUNT(*) FROM plain.t'), [[2, 2, ROWS]])
-    // The setting does not carry over to the next request.
-    assert.match(String(await run(node, 'DELETE FROM plain.t')), /^the statement would change/)
+    // The setting does not carry over to the next request, which therefore fails as a whole.
+    assert.equal(await run(node, `UPDATE plain.t SET n = 5 / (id - ${ROWS - 1})`), 'division by zero')
     assert.equal(await run(node, `${WIDE}DELETE FROM plain.t WHERE id >= 50`), ROWS - 50)
     assert.deepEqual(await node.rows('SELECT COUNT(*), MAX(id) FROM plain.t'), [[50, 49]])
   }
@@ -106,10 +105,8 @@ test('what cannot be done in steps is refused by name', async () => {
     String(await run(node, `${WIDE}UPDATE plain.t SET id = id + 1`)),
     /^changing the primary key in/,
   )
-  assert.match(
-    String(await run(node, `${WIDE}BEGIN; DELETE FROM plain.t; COMMIT`)),
-    /^the statement would change/,
-  )
+  // A transaction never commits in batches.
+  assert.equal(await run(node, `${WIDE}BEGIN; DELETE FROM plain.t; SELECT 1 / 0; COMMIT`), 'division by zero')
   assert.match(String(await run(node, "SET wide_statements = 'yes'")), /must be 'refuse' or 'batches'$/)
   assert.deepEqual(await node.rows(`${WIDE}SHOW wide_statements`), [['batches']])
   assert.deepEqual(await node.rows('SELECT COUNT(*) FROM plain.t'), [[ROWS]])

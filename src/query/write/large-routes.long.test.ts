@@ -1,4 +1,4 @@
-/** Large statements (L2, L4, L15): their routes and locks, and how they overlap other sessions and an upgrade. */
+/** Large statements (L2, L4): their locks, and how they overlap other sessions. */
 
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
@@ -7,14 +7,12 @@ import { clusterError } from '../../api/sql.ts'
 import { Rows } from '../../engine/state/rows.ts'
 import { KeyLookups } from '../../engine/write-plans/key-lookups.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
-import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { intercept } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
 import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 import { fieldsOf } from '../../testing/postgres/wire-client.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { Holder } from '../locks/holder.ts'
 
 after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 100, sqlHolderLocks: 200 }))
@@ -172,7 +170,7 @@ test('L4: a write stays one command if its role cannot escalate where foreign ke
   assert.equal(await run(a, 'SELECT sum(v) FROM c'), '55')
 })
 
-test('L4: a statement that fits into one command goes back to it after a deadlock or a conflict', async () => {
+test('L4: a statement that has given up its command runs again after a deadlock or a conflict', async () => {
   const update = 'UPDATE t SET v = v + 1 WHERE id <= 90'
   const [a, b] = await open()
   const c = new LocalSession(a.node, { processId: 3 })
@@ -295,34 +293,6 @@ test('L4: a write plan is not sent if it is expensive, unless it needs its final
   assert.equal(await run(a, 'SELECT sum(v) FROM t'), '280')
 })
 
-test('L15: a transaction that is open while the cluster version rises finishes its copy', async () => {
-  const a = new LocalSession(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }).withBackfill())
-  assert.equal(
-    await run(
-      a,
-      TABLE,
-      insert(1, 300),
-      'CREATE TABLE u (id int PRIMARY KEY)',
-      'INSERT INTO u SELECT id FROM t',
-    ),
-    '',
-  )
-  const ids = (): number[] => ['t', 'u'].map((name) => a.node.table(name).id)
-  const [t, u] = ids()
-  assert.equal(await run(a, 'DELETE FROM u'), '54000')
-  assert.equal(
-    await run(a, 'BEGIN', 'LOCK TABLE t', 'UPDATE t SET v = 1', 'DELETE FROM u WHERE id <= 60'),
-    '',
-  )
-  a.node.executor.engine.raiseLevel(LAYERS_LEVEL)
-  assert.equal(
-    await run(a, 'UPDATE t SET v = v + 1', insert(301, 500), 'DELETE FROM u WHERE id < 300', 'COMMIT'),
-    '',
-  )
-  assert.equal(await run(a, 'SELECT count(*), sum(v), (SELECT count(*) FROM u) FROM t'), '500,600,1')
-  assert.deepEqual([ids()[0] === t, ids()[1] === u], [false, true])
-})
-
 test('L2: COPY adds any number of rows to a table that has some, and checks its keys at the end', async (t) => {
   const client = await (await postgresFixtureFor(t)).root()
   assert.equal(
@@ -350,7 +320,7 @@ test('L2: COPY adds any number of rows to a table that has some, and checks its 
   assert.equal(await run(client, 'ROLLBACK TO s', 'COMMIT', 'SELECT count(*) FROM t'), '900')
 })
 
-test('P23: an INSERT into a nearly empty table appends its rows, and checks them as any other does', async (t) => {
+test('P23: an INSERT into an empty table appends its rows, and checks them as any other does', async (t) => {
   const [a] = await open()
   const changes = t.mock.method(TableRows.prototype, 'change')
   const columns = `id int PRIMARY KEY, u int UNIQUE, t int REFERENCES t CHECK (t > 0), s serial,
@@ -400,21 +370,59 @@ test('P23: an append fails if any of its batches is not stored, although it does
   }
 })
 
-test('P23: an append looks up only the keys that are not above those which the table had', async (t) => {
-  const [a] = await open(
-    'CREATE TABLE e (id int PRIMARY KEY, u int UNIQUE)',
-    'INSERT INTO e VALUES (1, 400), (400, 1)',
-  )
+test('P23: an append looks up only the keys that are not above all earlier ones', async (t) => {
+  const [a] = await open('CREATE TABLE e (id int PRIMARY KEY, u int UNIQUE)')
   const lookups = t.mock.method(Rows.prototype, 'needEach')
   const load = (values: string): Promise<string> => {
     lookups.mock.resetCalls()
     return run(a, 'ROLLBACK', 'BEGIN', `INSERT INTO e SELECT ${values} FROM generate_series(1, 300) n`)
   }
-  assert.equal(await load('n + 200, n + 400'), '23505')
-  assert.equal(await load('n + 400, n + 200'), '23505')
-  assert.equal(await load('n + 1, n + 1'), '')
+  assert.equal(await load('n % 299, n'), '23505')
+  assert.equal(await load('n, n % 299'), '23505')
+  assert.equal(await load('-n, -n'), '')
   const unordered = lookups.mock.callCount()
-  assert.equal(await load('n + 400, n + 400'), '')
+  assert.equal(await load('n, n'), '')
   assert.ok(2 * lookups.mock.callCount() < unordered, `${lookups.mock.callCount()} of ${unordered}`)
   await run(a, 'ROLLBACK')
+})
+
+test('a load that reads its own table sees it empty throughout', async () => {
+  const [a] = await open('CREATE TABLE e (id int PRIMARY KEY, seen bigint)')
+  const { id } = a.node.table('e')
+  const load =
+    'INSERT INTO e SELECT n, (SELECT count(*) FROM e WHERE id < n AND n > 200) FROM generate_series(1, 300) n'
+  assert.equal(await run(a, load, 'SELECT count(*), max(seen) FROM e'), '300,0')
+  assert.notEqual(a.node.table('e').id, id)
+})
+
+test('the routines of a write plan that gives way take effect once', async () => {
+  const [a] = await open(
+    'CREATE TABLE calls (n int); CREATE TABLE copied (n int); INSERT INTO copied VALUES (0)',
+    'CREATE FUNCTION noted(n int) RETURNS int LANGUAGE sql AS $$ INSERT INTO calls VALUES (n) RETURNING n $$',
+  )
+  const insert = 'INSERT INTO copied SELECT noted(id) FROM t WHERE id <= 60'
+  assert.equal(await run(a, insert, 'BEGIN', insert, 'COMMIT', 'SELECT count(*) FROM calls'), '120')
+})
+
+test('both dialects change as many rows, for each kind of account', async () => {
+  for (const dialect of ['classic', 'postgres'] as const) {
+    const { node } = new LocalSession()
+    await node.rows(
+      "CREATE USER ann WITH PASSWORD 'secret-1'; CREATE USER TABLE own (id INT PRIMARY KEY, v INT)",
+    )
+    const principal = await node.principalOf('ann')
+    const countsOf = async (as: object, ...texts: string[]): Promise<unknown[]> => {
+      const counts = []
+      for (const text of texts) {
+        const { results, error } = await node.answer(text, [], as, { dialect })
+        counts.push(error?.kind === 'sql' ? error.failure.form.state : results.at(-1)?.count)
+      }
+      return counts
+    }
+    const fill = (first: number, last: number) =>
+      `INSERT INTO own (id) SELECT * FROM generate_series(${first}, ${last})`
+    const writes = [fill(1, 100), 'UPDATE own SET v = 1', fill(101, 300), fill(301, 301), 'DELETE FROM own']
+    assert.deepEqual(await countsOf({}, ...writes), [100, 100, 200, 1, 301], dialect)
+    assert.deepEqual(await countsOf({ principal }, ...writes), [100, 100, '54000', 1, '54000'], dialect)
+  }
 })

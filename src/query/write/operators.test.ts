@@ -1,10 +1,12 @@
 /** Query writes: privileges, limits, concurrent sessions and `classic`. The dialect scripts check their results. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LOCAL_RUN } from '../../engine/write-plans/private-context.ts'
 import { limits } from '../../protocol/limits.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
+import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -71,16 +73,18 @@ test('P15: a long queue is neither scanned nor sorted, and only the jobs that ar
   }
 })
 
-test('Q8: a statement that would change too many rows fails, and keeps neither locks nor memory', async () => {
-  const session = await withJobs(
-    limits.sqlChangedRows + 1,
-    new LocalSession(new SqlNode({ engineLevel: 13 }).withBackfill()),
+test('Q8: a statement of the role user that would change too many rows fails, and keeps no locks', async (t) => {
+  t.after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 200 }))
+  const { node } = await withJobs(limits.sqlCommitRows + 1)
+  await node.rows(
+    "CREATE USER ann WITH PASSWORD 'secret-1'; ALTER TABLE jobs SET ACCESS LEVEL public",
   )
+  const session = new LocalSession(node, { principal: await node.principalOf('ann') })
   const endless = 'WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r)'
   assert.deepEqual(await cells(session, `${endless} INSERT INTO jobs SELECT 'r' || n FROM r`), ['54000'])
   assert.deepEqual(await cells(session, 'UPDATE jobs SET runs = (SELECT 1)'), ['54000'])
   const long = "INSERT INTO jobs SELECT 'l' || n, repeat('x', 1000000) || n FROM r"
-  assert.deepEqual(await cells(session, `${endless} ${long}`), ['53200'])
+  assert.deepEqual(await cells(session, `${endless} ${long}`), ['54000'])
   assert.deepEqual(await cells(session, 'SELECT max(runs), (SELECT count(*) FROM pg_locks) FROM jobs'), [
     '0',
     '0',

@@ -4,25 +4,6 @@ import { test } from 'node:test'
 import { decodeHeader } from '../../sql/write-format/codec.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
-test('RETURNING that the gateway computes at cluster version 9 lets other work run', async () => {
-  const node = new SqlNode({ engineLevel: 9 })
-  await node.rows('CREATE TABLE t (id INT PRIMARY KEY)')
-  const values = Array.from({ length: 2000 }, (_none, id) => `(${id})`).join()
-  await node.rows(`INSERT INTO t VALUES ${values}`)
-  let turns = 0
-  let isDone = false
-  const count = (): void => {
-    turns++
-    if (!isDone) setImmediate(count)
-  }
-  setImmediate(count)
-  const { results } = await node.answer("DELETE FROM t RETURNING LENGTH(MD5(REPEAT('x', 10000 + id)))")
-  isDone = true
-  const [result] = results
-  assert.ok(result?.kind === 'changed' && result.returned?.count === 2000)
-  assert.ok(turns > 10, `${turns} turns`)
-})
-
 test('what a node writes to the log does not depend on other nodes of the process', async () => {
   const logged: string[][] = []
   for (let i = 0; i < 2; i++) {

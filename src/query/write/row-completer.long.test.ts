@@ -2,14 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
 import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 after(lowerRowLimit())
 
@@ -211,12 +209,6 @@ test('F15: a search uses the hidden column, but neither `classic` nor a topic sh
     assert.match(shown, /running dogs/)
     assert.doesNotMatch(shown, /'dog'/)
   }
-})
-
-test('F15: gateway expressions require their cluster version', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: EXTENDED_DDL_LEVEL - 1 }))
-  for (const check of ["v ~ 'a'", 'v < now()::text'])
-    assert.equal(await run(session, `CREATE TABLE t (v text CHECK (${check}))`), '0A000')
 })
 
 test('F15: a new column type is refused if no cast keeps the meaning of a constant', async () => {

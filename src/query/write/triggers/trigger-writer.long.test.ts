@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { after, type TestContext, test } from 'node:test'
-import { LAYERS_LEVEL, TRIGGER_KINDS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { extendedTest } from '../../../testing/extended.ts'
 import { lowerLimits, lowerRowLimit } from '../../../testing/node-sim/transactions/row-limit.ts'
@@ -11,7 +10,6 @@ import { COPY_DONE, copyData, exchange, query } from '../../../testing/postgres/
 import { postgresFixtureFor } from '../../../testing/postgres/port-fixture.ts'
 import { fieldsOf, type WireClient } from '../../../testing/postgres/wire-client.ts'
 import { TestAccount } from '../../../testing/queries/accounts.ts'
-import { SqlNode } from '../../../testing/queries/sql-node.ts'
 import { SpilledList } from '../../transaction/state/transaction-file.ts'
 
 after(lowerRowLimit())
@@ -82,9 +80,6 @@ test('F7: a large statement fires each trigger once, and its AFTER triggers see 
   const nested = [trigger('f', 'BEFORE UPDATE ON t FOR EACH ROW', sibling), 'UPDATE t SET n = 1']
   assert.equal(await run(session, 'BEGIN', ...nested, 'SELECT count(*) FROM t'), `${2 * MANY}`)
   await run(session, 'ROLLBACK')
-  // L15: a statement on a copy could not tell such rows from its own.
-  const old = new LocalSession(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }))
-  assert.equal(await run(old, TABLES, `INSERT INTO t SELECT generate_series(1, ${MANY})`, ...nested), '54000')
   assert.equal(
     await run(session, trigger('f', 'AFTER UPDATE ON t FOR EACH ROW', sibling), 'UPDATE t SET n = 1'),
     '',
@@ -125,7 +120,7 @@ test('F5: a transaction of small writes with triggers can become large', async (
   }
 })
 
-test('F3: a batch is halved if its triggers write too many rows', async () => {
+test('F3: a batch shrinks if its triggers write too many rows', async () => {
   const rows = limits.sqlChangedRows / 2
   const session = await sessionWith(
     'INSERT INTO t VALUES (0); INSERT INTO log VALUES (NULL)',
@@ -468,14 +463,4 @@ test('F40: a role reads transition tables without privileges, but no table of th
   assert.equal(await command('SELECT * FROM public.secret'), '42501')
   assert.equal(await command('DELETE FROM secret'), '0A000')
   assert.equal(await run(session, 'INSERT INTO t VALUES (7, 0)', 'RESET ROLE', LOGGED), 'a,1,7,7')
-})
-
-test('F40: the new kinds of triggers need their cluster version', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: TRIGGER_KINDS_LEVEL - 1 }))
-  assert.equal(await run(session, TABLES, logging('a', 'AFTER INSERT ON t')), '')
-  assert.equal(
-    await run(session, 'CREATE CONSTRAINT TRIGGER b AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION a()'),
-    '57P03',
-  )
-  assert.equal(await run(session, logging('b', 'AFTER INSERT ON t REFERENCING NEW TABLE n')), '57P03')
 })
