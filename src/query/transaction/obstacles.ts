@@ -11,6 +11,7 @@ import { hasServiceLimits } from '../privileges/holders.ts'
 /** These limit a short write, and are lower than those of a commit. */
 const SHORT_LIMITS: ReadonlySet<SqlErrorName> = new Set([
   'TOO_MANY_ROWS',
+  'TOO_MANY_READ',
   'CASCADE_TOO_LARGE',
   'COMMIT_TOO_EXPENSIVE',
 ])
