@@ -136,12 +136,12 @@ test('O16: a holder escalates a table that it writes before one that it only ref
   assert.equal(await run(a, 'BEGIN', pairs, TABLE_LOCKS), 'pair')
 })
 
-test('O16: a per-user table takes the most rows, and is never locked as a whole', async () => {
+test("O16: a per-user table takes the most rows, and a holder escalates to its owner's rows", async () => {
   const a = await open()
   await a.node.rows("CREATE TABLE own (id INT PRIMARY KEY, a INT UNIQUE) WITH (TYPE = 'USER')")
   assert.equal(await run(a, 'BEGIN', 'INSERT INTO own SELECT generate_series(1, 200)', TABLE_LOCKS), '')
   assert.equal(await run(a, 'COMMIT', 'UPDATE own SET a = id'), '')
-  assert.equal(await run(a, 'BEGIN', 'UPDATE own SET a = -id', TABLE_LOCKS), '')
+  assert.equal(await run(a, 'BEGIN', 'UPDATE own SET a = -id', 'COMMIT', 'SELECT min(a) FROM own'), '-200')
 })
 
 test('O16: transactions that fill the lock table take turns, and all commit', async (t) => {
@@ -161,11 +161,16 @@ test('O16: transactions that fill the lock table take turns, and all commit', as
   assert.equal(await run(a, 'SELECT count(*) FROM t'), '880')
 })
 
-/** A session of the role `user`, whose transactions must fit one commit. */
-async function asUser(root: LocalSession): Promise<LocalSession> {
+/** Like open(), with USER tables and a session of the role `user`, whose transactions must fit one commit. */
+async function openAsUser(...setup: string[]): Promise<LocalSession> {
+  const root = connect()
   await root.node.rows("CREATE USER ann WITH PASSWORD 'secret-1'")
-  assert.equal(await run(root, 'GRANT ALL ON ALL TABLES IN SCHEMA public TO ann'), '')
-  return new LocalSession(root.node, { principal: await root.node.principalOf('ann'), processId: 2 })
+  const ann = new LocalSession(root.node, { principal: await root.node.principalOf('ann'), processId: 2 })
+  for (const sql of [TABLE, ...times(8, (at) => [insert(1 + 50 * at, 50)]), ...setup]) {
+    const text = sql.startsWith('CREATE TABLE') ? `${sql} WITH (TYPE = 'USER')` : sql
+    assert.equal(await run(/^(CREATE|ALTER)/.test(sql) ? root : ann, text), '', sql)
+  }
+  return ann
 }
 
 const times = (count: number, sql: (at: number) => string[]): string[] =>
@@ -184,11 +189,11 @@ const EXPENSIVE = {
 } as const
 
 for (const [name, [setup, change]] of Object.entries(EXPENSIVE)) {
-  test(`O16: a statement, and not COMMIT, finds that the ${name} are too much`, async () => {
+  test(`O16: a statement, and not COMMIT, finds that the ${name} are too much`, async (t) => {
+    t.after(lowerLimits({ sqlHolderLocks: 20_000 }))
     const byName = name === 'deleted rows' ? { sqlChangedBytes: 200_000 } : { commandCost: 15_000_000 }
     for (const lowered of [byName, { commandMemoryBytes: 900_000 }]) {
-      const a = await asUser(await open(...setup))
-      await run(a, 'BEGIN')
+      const a = await openAsUser(...setup, 'BEGIN')
       const restore = lowerLimits(lowered)
       let [rows, error] = [0, '']
       for (; error === ''; rows += 10)
@@ -202,13 +207,11 @@ for (const [name, [setup, change]] of Object.entries(EXPENSIVE)) {
 }
 
 test('O16: the forecast adds up changes to different indexes of a row, but not repeated ones', async (t) => {
-  const a = await asUser(
-    await open(
-      `CREATE TABLE c (${times(8, (at) => [`k${at} int REFERENCES t (a)`])}, id int PRIMARY KEY)`,
-      'INSERT INTO c (id) SELECT generate_series(1, 100)',
-    ),
+  const a = await openAsUser(
+    `CREATE TABLE c (${times(8, (at) => [`k${at} int REFERENCES t (a)`])}, id int PRIMARY KEY)`,
+    'INSERT INTO c (id) SELECT generate_series(1, 100)',
   )
-  t.after(lowerLimits({ commandMemoryBytes: 900_000 }))
+  t.after(lowerLimits({ commandMemoryBytes: 900_000, sqlHolderLocks: 20_000 }))
   assert.equal(await run(a, 'BEGIN', ...times(8, (at) => [`UPDATE c SET k0 = id + ${at}`])), '')
   assert.equal(await run(a, ...times(8, (at) => ['SAVEPOINT s', `UPDATE c SET k${at} = id`])), '54000')
   assert.equal(await run(a, 'ROLLBACK TO s', 'COMMIT'), '')

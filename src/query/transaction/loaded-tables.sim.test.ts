@@ -160,5 +160,5 @@ test('P23: tombstone GC removes the deletions that follow a load', () => {
   assert.equal(tombstones(), 1)
   cluster.pass(61_000)
   assert.equal(tombstones(), 0)
-  assert.equal(run('SELECT count(*) FROM t WHERE _seq > 0'), `${ROWS - 1}`)
+  assert.equal(run('SELECT count(*) FROM t WHERE _seq > 0'), `${ROWS - 2}`)
 })

@@ -1,7 +1,7 @@
 /**
- * Loads: a large INSERT or COPY into an empty table makes that table private and appends its rows, which takes a quarter
- * of the CPU time of a layer. A load is only an optimization. Where it would have to wait for a lock, or would change
- * what the statement or a savepoint does, the rows take the ordinary path through the write set.
+ * Loads (L13): a large INSERT or COPY into an empty table makes that table private and appends its rows, which takes a
+ * quarter of the CPU time of a layer. A load is only an optimization. Where it would have to wait for a lock, or would
+ * change what the statement or a savepoint does, the rows take the ordinary path through the write set.
  */
 
 import { tableLock } from '../../engine/locks/lock-request.ts'

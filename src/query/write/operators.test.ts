@@ -75,11 +75,12 @@ test('P15: a long queue is neither scanned nor sorted, and only the jobs that ar
 
 test('Q8: a statement of the role user that would change too many rows fails, and keeps no locks', async (t) => {
   t.after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 200 }))
-  const { node } = await withJobs(limits.sqlCommitRows + 1)
-  await node.rows(
-    "CREATE USER ann WITH PASSWORD 'secret-1'; ALTER TABLE jobs SET ACCESS LEVEL public",
-  )
+  const node = new SqlNode()
+  await node.rows(`CREATE USER ann WITH PASSWORD 'secret-1';
+    CREATE USER TABLE jobs (id TEXT PRIMARY KEY, state TEXT, runs INT DEFAULT 0)`)
   const session = new LocalSession(node, { principal: await node.principalOf('ann') })
+  await session.query('INSERT INTO jobs SELECT n::text FROM generate_series(1, 200) n')
+  await session.query("INSERT INTO jobs VALUES ('0')")
   const endless = 'WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r)'
   assert.deepEqual(await cells(session, `${endless} INSERT INTO jobs SELECT 'r' || n FROM r`), ['54000'])
   assert.deepEqual(await cells(session, 'UPDATE jobs SET runs = (SELECT 1)'), ['54000'])

@@ -1,4 +1,4 @@
-/** StatementPart: one statement that has a write plan, as the gateway sees it: what it sends, and how it builds its result. */
+/** StatementPart: what the gateway sends for one statement of a command, and how it builds the result. */
 
 import type { ResultColumn, StatementResult } from '../../api/sql.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'

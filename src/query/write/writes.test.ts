@@ -187,21 +187,17 @@ test('rows come back by their keys, whatever led to them', async () => {
   assert.deepEqual(changed, [[3, [[1], [2], [3]]]])
 })
 
-test('Q8: who would change too many rows is told how many', async () => {
+test('Q8: a write or a read that is too long for a command goes on in a transaction', async () => {
   const node = await people()
   for (let first = 0; first < 6_000; first += 3_000) {
     const rows = Array.from({ length: 3_000 }, (_none, i) => `(${first + i}, 'x')`)
     await node.rows(`INSERT INTO people VALUES ${rows.join()}`)
   }
-  const [refused] = await run(node, 'UPDATE people SET age = 1')
-  assert.match(
-    String(refused),
-    /would change 6000 rows; the maximum is 5000 \(limit sqlChangedRows\): nothing was changed/,
+  assert.deepEqual(await run(node, 'UPDATE people SET age = 1'), ['update 6000'])
+  const { results } = await node.answer(
+    'BEGIN; DELETE FROM people WHERE id = 0; SELECT id FROM people; ROLLBACK',
   )
-  assert.match(
-    String(await run(node, 'BEGIN; SELECT COUNT(*) FROM people; COMMIT')),
-    /would read 6000 rows; the maximum is 5000/,
-  )
+  assert.equal(results[2]?.count, 5_999)
   assert.deepEqual(await run(node, 'DELETE FROM people WHERE id < 2000'), ['delete 2000'])
 })
 

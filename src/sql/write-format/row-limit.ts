@@ -23,7 +23,7 @@ export function tooManyRows(
   return new SqlFailure(code, [`${count}`, `${limits[limit]}`])
 }
 
-/** Whether only the higher limit admits so many rows. If they prove too expensive, a transaction can take them in batches. */
+/** Whether only the higher limit admits so many rows. If they prove too expensive, batches can take them. */
 export function isLargeCommit(limit: RowLimitName, rows: number): boolean {
   return limit === 'sqlCommitRows' && rows > limits.sqlChangedRows
 }

@@ -1,4 +1,4 @@
-/** The notifications and logical messages that a transaction will send when it commits. They are immutable, for savepoints. */
+/** The notifications and logical messages that a transaction will commit. They are immutable, for savepoints. */
 
 import type { Actor } from '../../../api/actor.ts'
 import { PersistentMap } from '../../../lib/persistent-map.ts'
