@@ -1,4 +1,4 @@
-/** `npm run routes:record`: records the routes of writes again, after a change that is meant to alter them. */
+/** `npm run tool -- routes-record`: records the routes of writes again, after a change that is meant to alter them. */
 
 import { writeFileSync } from 'node:fs'
 import { pathOfScript, ROUTE_SCRIPTS, recordRoutes } from '../testing/queries/route-recording.ts'
