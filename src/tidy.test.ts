@@ -108,6 +108,18 @@ const NOT_FROZEN_SQL = [
   'types/postgres/type-names.ts',
 ]
 
+/** The constants of old cluster versions. The frozen part of sql/ may import them, although it lies below engine/. */
+const OLD_VERSIONS = 'src/engine/history/versions.ts'
+/** What else may import them: apply, restore, and the test support for old data. */
+const READS_OLD_DATA = [
+  'src/engine/',
+  'src/node/restore/',
+  'src/testing/engine/',
+  'src/testing/released/',
+  'src/cli/released-data.long.test.ts',
+  'src/tools/released-record.ts',
+]
+
 /** The parts of query/, from the bottom. A part may import those of earlier lines, but none of its own line. */
 const QUERY_LAYERS: readonly (readonly string[])[] = [
   ['runtime', 'effect.ts', 'parse-message.ts'],
@@ -158,6 +170,11 @@ function layerOf(path: string): string {
   return path.split('/')[1] ?? ''
 }
 
+function isFrozen(path: string): boolean {
+  const isIn = (parts: readonly string[]) => parts.some((part) => path.startsWith(`src/sql/${part}`))
+  return isIn(FROZEN_SQL) && !isIn(NOT_FROZEN_SQL)
+}
+
 /** The programs that tests start may import any layer. */
 function isEntryPoint(path: string): boolean {
   return /^src\/testing\/.*-main\.ts$/.test(path)
@@ -195,6 +212,7 @@ describe('layers', () => {
             ...(file.isTest ? ['testing', ...(NODE.includes(layer) ? NODE : [])] : []),
           ]
           return localImports(file)
+            .filter(({ path }) => path !== OLD_VERSIONS)
             .filter((entry) => {
               const target = layerOf(entry.path)
               const beside = entry.typeOnly && (file.isTest || (TYPES_BESIDE[layer] ?? []).includes(target))
@@ -206,9 +224,6 @@ describe('layers', () => {
   })
 
   test('the engine reaches exactly the frozen parts of sql/', () => {
-    const isIn = (parts: readonly string[], path: string) =>
-      parts.some((part) => path.startsWith(`src/sql/${part}`))
-    const isFrozen = (path: string) => isIn(FROZEN_SQL, path) && !isIn(NOT_FROZEN_SQL, path)
     const imports = program
       .filter(({ path }) => layerOf(path) === 'engine' || isFrozen(path))
       .flatMap((file) => localImports(file).map(({ path }) => ({ from: file.path, to: path })))
@@ -221,6 +236,15 @@ describe('layers', () => {
         .filter(({ path }) => isFrozen(path) && !reached.has(path))
         .map(({ path }) => `${path} is in a frozen folder, but the engine does not use it`),
     ])
+  })
+
+  test('only what reads old data imports a cluster version up to the minimum', () => {
+    none(
+      sources
+        .filter(({ path }) => !isFrozen(path) && !READS_OLD_DATA.some((part) => path.startsWith(part)))
+        .filter((file) => localImports(file).some(({ path }) => path === OLD_VERSIONS))
+        .map(({ path }) => `${path} imports ${OLD_VERSIONS}`),
+    )
   })
 
   test('imports between the parts of query/ only point down', () => {

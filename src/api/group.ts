@@ -13,6 +13,7 @@ import type { TablesView } from '../engine/tables/tables.ts'
 import type { Engine } from '../engine/types.ts'
 import type { ReturnedRows } from '../engine/write-plans/returned-rows.ts'
 import type { ByteString } from '../lib/bytes.ts'
+import { MINIMUM_LEVEL } from '../protocol/cluster-versions.ts'
 import type { Command } from '../protocol/commands.ts'
 import type { Entry } from '../protocol/entry.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
@@ -128,6 +129,14 @@ export interface AppliedState
   readonly locks: LocksView
   readonly layers: LayersView
   readonly replication: ReplicationView
+}
+
+/**
+ * R7: the state may be that of an old release, and no barrier passes yet, not even a stale one. Code that plans
+ * against the state before sending a command must pass a barrier first.
+ */
+export function isBelowMinimum({ state }: Pick<Group, 'state'>): boolean {
+  return state.engineLevel < MINIMUM_LEVEL
 }
 
 /** The group's members and progress as this node knows them now. */

@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../lib/assert.ts'
-import { WALL_TIME_LEVEL } from '../protocol/cluster-versions.ts'
 import { EngineClient } from '../testing/engine/engine-client.ts'
 import { expireCommand } from './cluster/housekeeping.ts'
 import { KvEngine } from './engine.ts'
+import { WALL_TIME_LEVEL } from './history/versions.ts'
 
 function withDueKey(): EngineClient {
   const client = new EngineClient()

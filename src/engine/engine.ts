@@ -6,12 +6,6 @@
 
 import { assert, must } from '../lib/assert.ts'
 import type { ByteString } from '../lib/bytes.ts'
-import {
-  ACCOUNTS_LEVEL,
-  BUSY_PERIOD_LEVEL,
-  REPLICATION_LEVEL,
-  TRANSACTION_IDS_LEVEL,
-} from '../protocol/cluster-versions.ts'
 import type { Command, DecodedCommand } from '../protocol/commands.ts'
 import { CostLimitExceeded } from '../protocol/cost-meter.ts'
 import { limits } from '../protocol/limits.ts'
@@ -32,6 +26,12 @@ import type { LibraryUsage } from './functions/libraries.ts'
 import { errorAtLevel } from './history/error-texts.ts'
 import { workOf } from './history/limits.ts'
 import { migrate } from './history/migrations.ts'
+import {
+  ACCOUNTS_LEVEL,
+  BUSY_PERIOD_LEVEL,
+  REPLICATION_LEVEL,
+  TRANSACTION_IDS_LEVEL,
+} from './history/versions.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import { LongRead } from './keyspace/collections/long-read.ts'

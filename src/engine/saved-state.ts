@@ -14,6 +14,8 @@
 import { assert } from '../lib/assert.ts'
 import { ByteReader } from '../lib/byte-reader.ts'
 import { ByteWriter } from '../lib/byte-writer.ts'
+import { RELEASE_19_LEVEL } from '../protocol/cluster-versions.ts'
+import type { CommandContext } from './context.ts'
 import {
   ACCOUNTS_LEVEL,
   BUSY_PERIOD_LEVEL,
@@ -23,12 +25,10 @@ import {
   FUNCTIONS_LEVEL,
   LAYERS_LEVEL,
   POSTGRES_LEVEL,
-  RELEASE_19_LEVEL,
   SQL_LEVEL,
   TRANSACTIONS_LEVEL,
   WALL_TIME_LEVEL,
-} from '../protocol/cluster-versions.ts'
-import type { CommandContext } from './context.ts'
+} from './history/versions.ts'
 import { draftOf } from './level.ts'
 import type { Sessions } from './sessions/sessions.ts'
 import type { TablesFormat } from './tables/tables.ts'

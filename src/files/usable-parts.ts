@@ -6,7 +6,7 @@
 import { type Actor, actorOf } from '../api/actor.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { UploadPreview, UsableParts } from '../api/files.ts'
-import { MINIMUM_LEVEL } from '../protocol/cluster-versions.ts'
+import { isBelowMinimum } from '../api/group.ts'
 import { limits } from '../protocol/limits.ts'
 import { authorizeStatement, checkOwned } from '../query/authorization.ts'
 import type { ExecutableStatement } from '../query/call.ts'
@@ -84,8 +84,7 @@ export function findUsableParts(
   }
   const checkAfterBarrier = (): void =>
     host.group.readBarrier(options, (error) => (error === null ? check(done) : done(null)))
-  // R7: nothing is planned against an older schema.
-  if (host.group.state.engineLevel < MINIMUM_LEVEL) return checkAfterBarrier()
+  if (isBelowMinimum(host.group)) return checkAfterBarrier()
   check((parts, home) => (parts?.length === 0 ? checkAfterBarrier() : done(parts, home)))
 }
 

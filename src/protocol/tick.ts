@@ -1,5 +1,5 @@
 /**
- * The payload of a `tick` entry (R12): u64 stamp in log time, and, from WALL_TIME_LEVEL on, u64 wall time at that
+ * The payload of a `tick` entry (R12): u64 stamp in log time, and, from cluster version 3 on, u64 wall time at that
  * stamp; both in ms.
  */
 import { readU64, writeU64 } from '../lib/bytes.ts'
@@ -7,7 +7,7 @@ import { encodeStamp, STAMP_SIZE } from './runs.ts'
 
 export interface Tick {
   readonly stampMs: number
-  /** Null below WALL_TIME_LEVEL: the wall time is the stamp. */
+  /** Null below cluster version 3: the wall time is the stamp. */
   readonly wallMs: number | null
 }
 

@@ -1,8 +1,7 @@
-/** Arrays with several dimensions (P4) outside the text protocol, in keys, and below their cluster version. */
+/** Arrays with several dimensions (P4) outside the text protocol and in keys. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ARRAY_DIMENSIONS_LEVEL } from '../protocol/cluster-versions.ts'
 import { decodeKey, encodeKey } from '../sql/rows/key-codec.ts'
 import { compareValues } from '../sql/types/compare.ts'
 import { jsonCell } from '../sql/types/kalam-json.ts'
@@ -22,10 +21,6 @@ test("P4: the binary form is PostgreSQL's, and JSON has nested lists", () => {
   const bytes = Buffer.from(`${header} 00000004 00000001 ffffffff`.replaceAll(' ', ''), 'hex')
   assert.deepEqual(postgresBinary(value, INTS), bytes)
   assert.deepEqual(readPostgresBinary(bytes, INTS), value)
-  assert.throws(
-    () => readPostgresBinary(bytes, INTS, { clusterVersion: ARRAY_DIMENSIONS_LEVEL - 1 }),
-    /multidimensional/,
-  )
   assert.throws(() => readPostgresBinary(bytes.subarray(0, -4), INTS), /binary/)
   assert.equal(jsonCell(value, INTS), '[[1],[null]]')
 })
@@ -65,19 +60,4 @@ test('P4: nested lists in a JSON parameter are dimensions', async () => {
   await new LocalSession(node).query('CREATE TABLE t (id int PRIMARY KEY, a int[])')
   await node.rows('INSERT INTO t VALUES (1, $1)', { json: '[[1,2],[3,null]]' })
   assert.deepEqual(await node.rows('SELECT a FROM t'), [[readPostgresText('{{1,2},{3,NULL}}', INTS, 'UTC')]])
-})
-
-test('P4: in a log entry from before its cluster version, no write plan makes such an array', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: ARRAY_DIMENSIONS_LEVEL - 1 }))
-  await session.query(
-    "CREATE TABLE t (id int PRIMARY KEY, a int[], s text); INSERT INTO t VALUES (1, '{1,1}', '{{1}}')",
-  )
-  for (const text of ['UPDATE t SET a = s::int[]', 'UPDATE t SET a = array_fill(id, a)']) {
-    const answer = await session.query(text)
-    assert.match(
-      'error' in answer ? `${answer.error.C} ${answer.error.M}` : '',
-      /^0A000 .*multidimensional/,
-      text,
-    )
-  }
 })

@@ -6,9 +6,9 @@
 import { actorOf, roleOf } from '../api/actor.ts'
 import { errorOf } from '../api/command-error.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
+import { isBelowMinimum } from '../api/group.ts'
 import { failedRequest, type SqlExecutor, type SqlRequest, type SqlRunResult } from '../api/sql.ts'
 import type { ConnectDone, SqlConnectionOptions } from '../api/sql-connection.ts'
-import { MINIMUM_LEVEL } from '../protocol/cluster-versions.ts'
 import { missingCompanions } from '../sql/ddl/companions.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { Pauses } from '../sql/expression/pauses.ts'
@@ -147,7 +147,7 @@ export class QueryService implements SqlExecutor {
     const { backends, clock, group } = this.#host
     const { state } = group
     const { database, principal, settings, isReplication } = client
-    if (this.#isBelowMinimum) yield* readBarrier(group, executeOptionsOf(client))
+    if (isBelowMinimum(group)) yield* readBarrier(group, executeOptionsOf(client))
     const hasItsDatabase = (): boolean => hasDatabase(state.tables.definitions, database)
     // A denial is final only after a read barrier, and so is an unknown role in the startup packet.
     const needsGrants =
@@ -170,21 +170,13 @@ export class QueryService implements SqlExecutor {
     return new ConnectionSession(this.#connections, client)
   }
 
-  /**
-   * Statements are planned against the local schema before they send any command, so they must wait here. No barrier
-   * passes below the minimum version (R7), not even a stale one.
-   */
-  get #isBelowMinimum(): boolean {
-    return this.#host.group.state.engineLevel < MINIMUM_LEVEL
-  }
-
   /** A request that has come through a tunnel has a `reply`, and is not forwarded again. */
   *#answer(request: SqlRequest, options: ExecuteOptions, reply?: ReplyStream): Pauses<SqlRunResult> {
     const host = this.#host
     const { transaction } = request
     try {
       // F27: a transaction keeps the stored settings that it begins with, and this node may lag.
-      if (this.#isBelowMinimum || (transaction?.isNew && request.dialect === 'postgres'))
+      if (isBelowMinimum(host.group) || (transaction?.isNew && request.dialect === 'postgres'))
         yield* readBarrier(host.group, options)
     } catch (thrown) {
       return refused(request, outcomeOfThrown(host, thrown))

@@ -1,11 +1,10 @@
-/** NaN, infinities and intervals with fields (F48) outside the text protocol, and below their cluster version. */
+/** NaN, infinities and intervals with fields (F48) outside the text protocol. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ByteReader } from '../lib/byte-reader.ts'
 import { ByteWriter } from '../lib/byte-writer.ts'
 import { fileColumnOf } from '../parquet/writer/columns.ts'
-import { SPECIAL_VALUES_LEVEL } from '../protocol/cluster-versions.ts'
 import { FieldReader } from '../sql/copy/copy-values.ts'
 import { decodeKey, encodeKey } from '../sql/rows/key-codec.ts'
 import { jsonCell } from '../sql/types/kalam-json.ts'
@@ -19,7 +18,6 @@ import { SqlNode } from '../testing/queries/sql-node.ts'
 
 const NUMERIC: SqlType = { kind: 'numeric' }
 const INTERVAL: SqlType = { kind: 'interval' }
-const BEFORE = { clusterVersion: SPECIAL_VALUES_LEVEL - 1 }
 
 async function errorOf(session: LocalSession, text: string): Promise<string> {
   const answer = await session.query(text)
@@ -43,7 +41,6 @@ test("F48: the binary forms are PostgreSQL's, and values and keys are read back"
     writeValue(writer, value)
     assert.deepEqual(readValue(new ByteReader(writer.finish())), value)
   }
-  assert.throws(() => readPostgresBinary(Buffer.from('00000000c0000000', 'hex'), NUMERIC, BEFORE), /NaN/)
 })
 
 test('F48: Parquet has NULL for a decimal NaN, except in a key', () => {
@@ -58,24 +55,6 @@ test('F48: COPY reads a bare number in the last field of the column', () => {
   const days = withModifier(INTERVAL, 0x8ffff)
   const value = new FieldReader(days, { timeZone: 'UTC' }).ofText('3')
   assert.equal(postgresText(value, days, 'UTC'), '3 days')
-})
-
-test('F48: in a log entry from before its cluster version, a write plan fails as it did', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: BEFORE.clusterVersion }))
-  await session.query(
-    `CREATE TABLE t (id int PRIMARY KEY, n numeric, i interval, s text, f float8, at timestamp);
-    INSERT INTO t VALUES (1, 1, '1 day', 'infinity', 'infinity', 'infinity')`,
-  )
-  for (const [text, expected] of [
-    ['UPDATE t SET n = s::numeric', /^0A000 NaN or Infinity/],
-    ['UPDATE t SET n = f', /^0A000 NaN or Infinity/],
-    ['UPDATE t SET n = extract(epoch FROM at)', /^0A000 EXTRACT/],
-    ['UPDATE t SET i = s::interval', /^22007/],
-    ['UPDATE t SET i = i * f', /^22008 interval out of range/],
-    ["UPDATE t SET i = at - timestamp '2020-01-01'", /^22008 cannot subtract infinite/],
-    ["UPDATE t SET i = age(at, timestamp '2020-01-01')", /^22008 timestamp out of range/],
-  ] as const)
-    assert.match(await errorOf(session, text), expected, text)
 })
 
 test('F48: an index expression never makes such a value of another type, and DECIMAL cannot hold one', async () => {

@@ -28,6 +28,7 @@ import type {
   RowBounds,
   SnapshotOptions,
 } from '../api/group.ts'
+import { isBelowMinimum } from '../api/group.ts'
 import type { ReplicaReport } from '../api/node-reports.ts'
 import type { ShardMap } from '../api/shard-map.ts'
 import { stateCommand } from '../engine/kv/kv-command.ts'
@@ -38,7 +39,6 @@ import type { ReturnedRows } from '../engine/write-plans/returned-rows.ts'
 import { must } from '../lib/assert.ts'
 import type { ByteString } from '../lib/bytes.ts'
 import { codedError } from '../lib/coded-error.ts'
-import { MINIMUM_LEVEL } from '../protocol/cluster-versions.ts'
 import type { Command } from '../protocol/commands.ts'
 import { entryChecksum } from '../protocol/entry.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
@@ -244,7 +244,7 @@ export class RaftGroup implements Group {
   }
 
   /** In a shard, the catalog hold waits for the minimum version, because it must let the relay's commands pass. */
-  readonly #mayServe = (): boolean => this.#meta !== null || this.state.engineLevel >= MINIMUM_LEVEL
+  readonly #mayServe = (): boolean => this.#meta !== null || !isBelowMinimum(this)
 
   openSession(id: number, shard?: number): Session {
     return newSession(id, shard)
@@ -391,7 +391,7 @@ export class RaftGroup implements Group {
           if (meta === null && (this.placement.shards.length > 0 || this.#removal.isRefused))
             this.#removal.tick(nowMs)
           this.#dispatcher?.tick(nowMs)
-          if (this.state.engineLevel >= MINIMUM_LEVEL) this.#jobs.tick(nowMs)
+          if (!isBelowMinimum(this)) this.#jobs.tick(nowMs)
           start.onTick(nowMs)
         },
       })

@@ -213,7 +213,7 @@ function belowMinimum(own: Hello, { name, engineLevel }: Hello): string {
 }
 
 /** Whether `reason` refuses the node `name` for the age of its binary. */
-export function isBelowMinimum(reason: string, name: string): boolean {
+export function isOldBinaryRefusal(reason: string, name: string): boolean {
   return reason.startsWith(`${name} supports cluster versions up to `)
 }
 

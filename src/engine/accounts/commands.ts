@@ -1,11 +1,11 @@
 /** Internal commands that change accounts, token keys and the audit log. */
 
 import { readU32, readU64, writeU32, writeU64 } from '../../lib/bytes.ts'
-import { ACCOUNTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { bulkReply, integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { ACCOUNTS_LEVEL } from '../history/versions.ts'
 import { type Account, accountKey, decodeAccount, encodeAccount } from './account.ts'
 import { writeAuditRecord } from './audit-log.ts'
 import { linkProviderUser } from './provider-users.ts'

@@ -18,13 +18,13 @@ import {
   writeU32,
   writeU64,
 } from '../../lib/bytes.ts'
-import { ACCOUNTS_LEVEL, MAINTENANCE_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { kinds, ownerAt, type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { unlinkOwner } from '../files/file-links.ts'
+import { ACCOUNTS_LEVEL, MAINTENANCE_LEVEL } from '../history/versions.ts'
 import { cancelSweep } from '../owners/retention-queue.ts'
 import { sendAnswer, sendOrder } from '../shards/task-messages.ts'
 import type { Rows } from '../state/rows.ts'

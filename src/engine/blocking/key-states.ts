@@ -8,11 +8,11 @@
  *        9    8  expiresAt, ms in log time; 0 = never
  */
 import { readU64, writeU64 } from '../../lib/bytes.ts'
-import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { arrayReply, bulkReply } from '../../protocol/reply.ts'
 import { arrayElements, bulkOf } from '../../protocol/reply-elements.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../history/versions.ts'
 import { membersOf } from '../keyspace/collections/head.ts'
 import { type KeyHeader, RecordType } from '../keyspace/records.ts'
 import { countUndelivered } from '../values/stream/groups/read-group.ts'

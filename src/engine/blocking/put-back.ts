@@ -5,12 +5,12 @@
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { toByteString } from '../../lib/bytes.ts'
-import { ORDERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { parseDouble } from '../../protocol/doubles.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { arrayElements, bulkOf } from '../../protocol/reply-elements.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { ORDERS_LEVEL } from '../history/versions.ts'
 import { newSortedSet, openSortedSet } from '../keyspace/collections/sorted-set.ts'
 import { newList, openList, pushElements } from '../values/list/elements.ts'
 import { pushEvent } from '../values/list/push.ts'

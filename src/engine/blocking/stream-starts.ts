@@ -3,9 +3,9 @@
  * these ids, whatever '$' means later. The arguments are those of XREAD.
  */
 
-import { ORDERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { arrayReply, bulkReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
+import { ORDERS_LEVEL } from '../history/versions.ts'
 import { parseStreamRead, resolveStarts } from '../values/stream/read-options.ts'
 
 export const streamStarts = internalCommand(52, 'internal|streamstarts', {

@@ -1,8 +1,8 @@
 /** Housekeeping commands: TTL expiry, collection GC, no-op, and the switch that rejects growth. */
 
-import { COLLECTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
+import { COLLECTIONS_LEVEL } from '../history/versions.ts'
 import { removeOrphanedRows } from '../keyspace/collections/collection-gc.ts'
 import { decodeDueKey, encodeDueKey, parseExpiryRow } from '../keyspace/expiry-index.ts'
 import type { Row } from '../state/store.ts'

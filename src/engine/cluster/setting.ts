@@ -1,16 +1,11 @@
 /** Internal commands that set replicated settings (settings.ts). The keyspace and the revision do not change. */
 
-import {
-  COLLECTIONS_LEVEL,
-  EVICTION_LEVEL,
-  HYPERLOGLOG_LEVEL,
-  ORDERS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
 import { errorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { adoptLimit } from '../eviction/count.ts'
 import { isCacheSetting } from '../eviction/limit.ts'
+import { COLLECTIONS_LEVEL, EVICTION_LEVEL, HYPERLOGLOG_LEVEL, ORDERS_LEVEL } from '../history/versions.ts'
 import {
   canonicalSetting,
   isFirstSetting,

@@ -1,7 +1,6 @@
 /** Tests of replicated settings (canonical form, saved state, effects) and keyspace notification classes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { COLLECTIONS_LEVEL, FIRST_LEVEL } from '../../protocol/cluster-versions.ts'
 import {
   formatNotificationClasses,
   notificationClasses,
@@ -11,6 +10,7 @@ import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { levelOf } from '../commands/command-level.ts'
 import { internalCommands } from '../commands/command-table.ts'
 import { KvEngine } from '../engine.ts'
+import { COLLECTIONS_LEVEL, FIRST_LEVEL } from '../history/versions.ts'
 
 const NAME = 'notify-keyspace-events'
 

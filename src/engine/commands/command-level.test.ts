@@ -1,9 +1,9 @@
 /** Tests that a command requires the highest cluster version of the commands that it contains. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FIRST_LEVEL, RANGES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { encodeOnce } from '../../protocol/once.ts'
 import { encodeTransaction } from '../../protocol/transaction.ts'
+import { FIRST_LEVEL, RANGES_LEVEL } from '../history/versions.ts'
 import { ENGINE_LEVEL } from '../level.ts'
 import { levelOf } from './command-level.ts'
 import { commandTable, internalCommands } from './command-table.ts'

@@ -4,12 +4,12 @@ import { describe, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import { checkCommand } from '../../protocol/check-command.ts'
-import { FIRST_LEVEL } from '../../protocol/cluster-versions.ts'
 import { commandKeys } from '../../protocol/command-keys.ts'
 import { shapeOf } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { KvEngine } from '../engine.ts'
+import { FIRST_LEVEL } from '../history/versions.ts'
 import { ENGINE_LEVEL } from '../level.ts'
 import {
   commandRow,

@@ -3,10 +3,10 @@
  * that they know. To add a command, define a row and add it to its folder's list (command-table.ts names the lists).
  */
 
-import { FIRST_LEVEL } from '../../protocol/cluster-versions.ts'
 import { type CommandSpec, shapeOf } from '../../protocol/commands.ts'
 import type { ParseBlockingRequest } from '../blocking/blocking-request.ts'
 import type { CommandContext } from '../context.ts'
+import { FIRST_LEVEL } from '../history/versions.ts'
 
 /**
  * Executes one command; the reply is RESP3 bytes (protocol/reply.ts). A reply that is an error changed

@@ -1,8 +1,8 @@
 /** Internal command that ends live queries on any node. Like PUBLISH, it changes no state and takes no revision. */
 
-import { ACCOUNTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
+import { ACCOUNTS_LEVEL } from '../history/versions.ts'
 
 const DONE = integerReply(1)
 

@@ -1,9 +1,9 @@
 /** The internal command with which the leader keeps the keys within their limit (D11, D13, D15). */
 
-import { EVICTION_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { EVICTION_LEVEL } from '../history/versions.ts'
 import { type DueKey, decodeDueKey, encodeDueKey } from '../keyspace/expiry-index.ts'
 import { countNextKeys } from './count.ts'
 import { isVolatile } from './limit.ts'

@@ -1,12 +1,12 @@
 /** Internal commands that store and remove the contents of files. Write plans attach them to rows (file-links.ts). */
 
 import { fromByteString, toByteString } from '../../lib/bytes.ts'
-import { FILES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { failedReply } from '../../sql/write-format/outcome.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { FILES_LEVEL } from '../history/versions.ts'
 import type { Rows } from '../state/rows.ts'
 import { fileColumnIds, removeLinks } from './file-links.ts'
 import {

@@ -5,7 +5,6 @@
 
 import { must } from '../../lib/assert.ts'
 import { type ByteString, fromByteString } from '../../lib/bytes.ts'
-import { FILES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -15,6 +14,7 @@ import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { type FileRef, fileRefText, storedFileIn } from '../../sql/types/file-ref.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
+import { FILES_LEVEL } from '../history/versions.ts'
 import type { RowChange } from '../write-plans/returned-rows.ts'
 import {
   type FileRecord,

@@ -1,9 +1,9 @@
 /** The commands of functions: the subcommands of FUNCTION, and the list that includes FCALL. */
 
-import { FIRST_LEVEL, FUNCTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { arrayReply, bulkReply, errorReply, OK_REPLY, simpleReply, textReply } from '../../protocol/reply.ts'
 import { type CommandRow, command, type Execute } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { FIRST_LEVEL, FUNCTIONS_LEVEL } from '../history/versions.ts'
 import { NOT_BUSY } from '../scripts/eval.ts'
 import { changeLibraries } from './change-libraries.ts'
 import { fcall, fcallReadOnly } from './fcall.ts'

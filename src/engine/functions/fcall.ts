@@ -1,13 +1,13 @@
 /** FCALL and FCALL_RO. A function runs like a script, on a library that is as it was after loading. */
 
 import { must } from '../../lib/assert.ts'
-import { FUNCTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../protocol/reply.ts'
 import { command } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { admitsScript, CACHE_FULL } from '../eviction/refusal.ts'
+import { FUNCTIONS_LEVEL } from '../history/versions.ts'
 import { RUN_FLAGS, refuseKeyCount, runScript } from '../scripts/eval.ts'
 import { LIBRARY_CHUNK } from './load-library.ts'
 import { libraryOfFunction, loadedLibrary } from './stored-libraries.ts'

@@ -3,11 +3,12 @@
  * store it, so entries applied at those versions must produce exactly these bytes (R7). The source has the current
  * texts where they are used, and this file converts them.
  */
-import { ERROR_TEXTS_LEVEL } from '../../protocol/cluster-versions.ts'
+
 import { errors } from '../../protocol/errors.ts'
 import { FORMER_TEXTS } from '../../protocol/kv-reply.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorReply, isErrorReply } from '../../protocol/reply.ts'
+import { ERROR_TEXTS_LEVEL } from './versions.ts'
 
 const TOO_LARGE = `${errors.TOO_LARGE.resp}: `
 const OVERLOADED = `${errors.OVERLOADED.resp}: `

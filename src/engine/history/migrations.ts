@@ -2,6 +2,8 @@
  * Migrations: the steps that convert a state when its cluster version rises. They run at apply, for a new cluster too,
  * so a step never changes, and one that is added goes to the end.
  */
+
+import type { CommandContext } from '../context.ts'
 import {
   COLLECTIONS_LEVEL,
   CREATIONS_LEVEL,
@@ -10,8 +12,7 @@ import {
   REPLICATION_LEVEL,
   SQL_LEVEL,
   TRANSACTION_IDS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
-import type { CommandContext } from '../context.ts'
+} from './versions.ts'
 
 /** The state's position, and the salt of the entry that raises the version. */
 interface Upgrade {

@@ -4,9 +4,9 @@
  */
 import type { StepLimits } from '../../lua/budget.ts'
 import { LuaExhausted } from '../../lua/values.ts'
-import { ORDERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { errorReply } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
+import { ORDERS_LEVEL } from './versions.ts'
 
 /** Shared by all scripts of a transaction: steps of the language, steps of their calls, bytes of records read. */
 const STEPS = 4_000_000

@@ -24,9 +24,9 @@ import {
   writeU32,
   writeU64,
 } from '../../lib/bytes.ts'
-import { SLOTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { type KvIdempotency, slotSequenceOf } from '../../protocol/kv.ts'
 import { limits } from '../../protocol/limits.ts'
+import { SLOTS_LEVEL } from '../history/versions.ts'
 import { recordKey } from '../keyspace/keys.ts'
 import type { Rows } from '../state/rows.ts'
 

@@ -5,7 +5,6 @@
 
 import { assert } from '../../lib/assert.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
-import { LEASES_LEVEL, SLOTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import {
   decodeKv,
   type KvCompare,
@@ -20,6 +19,7 @@ import { errorCodeReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { CACHE_FULL, isCacheFull } from '../eviction/refusal.ts'
+import { LEASES_LEVEL, SLOTS_LEVEL } from '../history/versions.ts'
 import { MILLISECOND_MS, positiveExpiry } from '../keyspace/expiry-time.ts'
 import { type KeyHeader, type KeyRecord, RecordType } from '../keyspace/records.ts'
 import { attachKeys } from '../leases/leased-keys.ts'

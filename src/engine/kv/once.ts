@@ -1,12 +1,12 @@
 /** Exactly-once execution under an idempotency key (protocol/once.ts). The first reply is stored for retries. */
 
-import { RESULTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import { decodeIdempotency, decodeOnce, encodeOnceReply } from '../../protocol/once.ts'
 import { errorCodeReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { errorAtLevel } from '../history/error-texts.ts'
+import { RESULTS_LEVEL } from '../history/versions.ts'
 import { CommandAborted } from '../state/abort.ts'
 
 const REUSED = errorCodeReply('IDEMPOTENCY_REUSED')

@@ -1,10 +1,10 @@
 /** Lease commands. Numbers are decimal, and `caller` is the account's owner string, or empty for root. */
 
-import { LEASES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { arrayReply, bulkReply, integerReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { LEASES_LEVEL } from '../history/versions.ts'
 import { activeLease, LEASE_GONE, type StoredLease, saveLease, storedLease } from './lease.ts'
 import { endLease, keysOf } from './leased-keys.ts'
 

@@ -3,9 +3,9 @@
  * its own, and the key that was created first holds the lock. Older clients join with a grant and a put.
  */
 import { toByteString } from '../../lib/bytes.ts'
-import { LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
+import { LOCKS_LEVEL } from '../history/versions.ts'
 import { recordKey } from '../keyspace/keys.ts'
 import { RecordType } from '../keyspace/records.ts'
 import { grantWithKey } from './leased-keys.ts'

@@ -1,8 +1,8 @@
 /** Tests of the busy period as replicated state (P18). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { BUSY_PERIOD_LEVEL } from '../../protocol/cluster-versions.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
+import { BUSY_PERIOD_LEVEL } from '../history/versions.ts'
 
 test('only an expensive command extends leases, from its cluster version on, and a restart keeps that', () => {
   for (const level of [BUSY_PERIOD_LEVEL - 1, BUSY_PERIOD_LEVEL]) {

@@ -1,11 +1,11 @@
 /** Internal commands of the lock table (P13, P18). Their arguments and replies are in lock-codec.ts. */
 
-import { BUSY_PERIOD_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { integerReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { decodeDraws, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { BUSY_PERIOD_LEVEL, TRANSACTIONS_LEVEL } from '../history/versions.ts'
 import { schemaCommands } from '../tables/commands.ts'
 import { applyDraws, areAsExpected } from '../write-plans/draw.ts'
 import {

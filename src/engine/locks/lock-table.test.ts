@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
-import { LARGE_COMMITS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { OWNER_END } from '../../sql/rows/storage-keys.ts'
 import { LockTableDriver } from '../../testing/engine/lock-table-driver.ts'
+import { LARGE_COMMITS_LEVEL } from '../history/versions.ts'
 import {
   type LockRequest,
   type ObjectLockMode,

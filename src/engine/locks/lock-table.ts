@@ -12,10 +12,10 @@
 
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { LARGE_COMMITS_LEVEL, LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { EffectsStage } from '../effects/effects.ts'
+import { LARGE_COMMITS_LEVEL, LAYERS_LEVEL } from '../history/versions.ts'
 import { BusyPeriod } from './busy-period.ts'
 import { DeadlockSearch } from './deadlock-search.ts'
 import type { LockOrder, LockRelease } from './lock-codec.ts'

@@ -5,13 +5,13 @@
  */
 
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
-import { ACCOUNTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { readChange } from '../../sql/rows/changes.ts'
 import { kinds, seqOfChange } from '../../sql/rows/storage-keys.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { ACCOUNTS_LEVEL } from '../history/versions.ts'
 import type { Row } from '../state/store.ts'
 import { writtenSeqOf } from '../tables/maintenance/owner-records.ts'
 import {

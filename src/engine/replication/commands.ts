@@ -1,6 +1,5 @@
 /** The command of logical replication (D5). Its first argument names one of the operations below. */
 
-import { REPLICATION_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -9,6 +8,7 @@ import type { LogicalMessage } from '../../sql/write-format/commit-request.ts'
 import { failedReply } from '../../sql/write-format/outcome.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { REPLICATION_LEVEL } from '../history/versions.ts'
 import { slotLock } from '../locks/lock-request.ts'
 import { CommandAborted } from '../state/abort.ts'
 import type { ReplicationSlot, ReplicationView } from './replication-log.ts'

@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { STEP_COST } from '../../lua/budget.ts'
-import { COST_METER_LEVEL } from '../../protocol/cluster-versions.ts'
 import { withCostLimit } from '../../testing/cost/script-meter.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
+import { COST_METER_LEVEL } from '../history/versions.ts'
 
 const TIMES = 600
 const MEGABYTE = "string.rep('x', 1000000)"

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { COST_METER_LEVEL } from '../../protocol/cluster-versions.ts'
 import { attemptCosts, withCostLimit } from '../../testing/cost/script-meter.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { MapStore, MISS } from '../../testing/storage/map-store.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { KvEngine } from '../engine.ts'
+import { COST_METER_LEVEL } from '../history/versions.ts'
 import { cachedScriptCount, clearScriptCache, mayUseReceivers } from './compiled.ts'
 
 const CPU = /^-ERR .*CPU time/

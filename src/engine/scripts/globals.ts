@@ -12,7 +12,7 @@ import { tableLibrary } from '../../lua/lib-table.ts'
 import type { LuaMachine } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
 import type { LuaValue } from '../../lua/values.ts'
-import { FUNCTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { FUNCTIONS_LEVEL } from '../history/versions.ts'
 import { redisLibrary } from './redis-library.ts'
 import type { ScriptRun } from './script-run.ts'
 

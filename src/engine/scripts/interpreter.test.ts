@@ -1,8 +1,8 @@
 /** Tests that the interpreter's shortcuts cannot be observed: flattened expressions, small tables, shared libraries. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { FIXES_15_LEVEL } from '../../protocol/cluster-versions.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
+import { FIXES_15_LEVEL } from '../history/versions.ts'
 
 const client = new EngineClient()
 const LONG_LIST = '1, '.repeat(50)

@@ -1,7 +1,7 @@
 /** Tests of number formatting in scripts against redis-server 7.4, and against 7.0 below cluster version 5. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ORDERS_LEVEL, SCRIPT_NUMBERS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { ORDERS_LEVEL, SCRIPT_NUMBERS_LEVEL } from '../history/versions.ts'
 import { argumentText, doubleText } from './number-text.ts'
 
 const NUMBERS: readonly (readonly [number, string, string])[] = [

@@ -1,7 +1,7 @@
 /** Formatting of Lua numbers for commands and replies: as in Redis 7.4, and as in 7.0 at older cluster versions. */
 import { general } from '../../lua/numbers.ts'
-import { ORDERS_LEVEL, SCRIPT_NUMBERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { NEAR, doubleText as shownDouble, WHOLE_MAX, ZEROS } from '../../protocol/doubles.ts'
+import { ORDERS_LEVEL, SCRIPT_NUMBERS_LEVEL } from '../history/versions.ts'
 
 /** The text of a number that is passed to a command. */
 export function argumentText(value: number, engineLevel: number): string {

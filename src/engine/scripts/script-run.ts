@@ -6,11 +6,11 @@
  */
 
 import { LuaMachine } from '../../lua/machine.ts'
-import { FIXES_15_LEVEL, REDIS_7_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { NULL_REPLY } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
 import { LegacyScriptLimits } from '../history/script-limits.ts'
+import { FIXES_15_LEVEL, REDIS_7_LEVEL } from '../history/versions.ts'
 import { newUnpool } from '../state/unpool.ts'
 import { CHUNK } from './compiled.ts'
 

@@ -6,7 +6,6 @@
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { FIRST_LEVEL, RESULTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import {
   EMPTY_ARRAY_REPLY,
@@ -18,6 +17,7 @@ import {
   NULL_REPLY,
   OK_REPLY,
 } from '../../protocol/reply.ts'
+import { FIRST_LEVEL, RESULTS_LEVEL } from '../history/versions.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { UNMADE_REPLY } from './needed-replies.ts'
 import { keysOf, type SpilledReplies } from './spilled-replies.ts'

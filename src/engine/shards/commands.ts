@@ -5,10 +5,10 @@
 
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import { FIRST_LEVEL, SHARDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { errorCodeReply, errorReply, integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import { type CommandRow, type Execute, internalCommand } from '../commands/command.ts'
+import { FIRST_LEVEL, SHARDS_LEVEL } from '../history/versions.ts'
 import { applyRecord, deleteRecords } from './catalog-log.ts'
 import { deliverItems } from './delivery.ts'
 import { trimOutbox } from './outbox.ts'

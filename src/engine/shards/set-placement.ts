@@ -2,10 +2,10 @@
 
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import { SHARDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
+import { SHARDS_LEVEL } from '../history/versions.ts'
 import { type Placement, readPlacement, writePlacement } from './placement.ts'
 
 export const setPlacement = internalCommand(72, 'internal|setplacement', {

@@ -3,10 +3,10 @@
  * the next one may evict the job from the history.
  */
 
-import { SHARDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { SHARDS_LEVEL } from '../history/versions.ts'
 import type { TableJob } from '../tables/maintenance/definitions.ts'
 import type { ShardTask } from './task-list.ts'
 import {

@@ -4,7 +4,6 @@
  */
 
 import { must } from '../../lib/assert.ts'
-import { ATOMIC_SCHEMA_LEVEL } from '../../protocol/cluster-versions.ts'
 import { namesClash } from '../../sql/names/name-match.ts'
 import type { Definitions, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
@@ -13,6 +12,7 @@ import { isTemporaryChange } from '../../sql/schema/temporary-changes.ts'
 import { topicOf } from '../../sql/schema/topics.ts'
 import type { CommandContext } from '../context.ts'
 import { scheduleLinkSweep } from '../files/file-links.ts'
+import { ATOMIC_SCHEMA_LEVEL } from '../history/versions.ts'
 import type { ObjectLockMode } from '../locks/lock-request.ts'
 import { locksOfSchemaChange } from '../locks/schema-locks.ts'
 import { logSchemaChange } from '../replication/logged-schema.ts'

@@ -1,11 +1,11 @@
 /** Internal commands that change the SQL schema, read rows, and manage Parquet export. */
 
-import { SQL_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { decodeIdempotency } from '../../protocol/once.ts'
 import { bulkReply, integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import { decodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { SCHEMA_LIMITS } from '../../sql/schema/schema-usage.ts'
 import { internalCommand } from '../commands/command.ts'
+import { SQL_LEVEL, TRANSACTIONS_LEVEL } from '../history/versions.ts'
 import { replyToRepeat } from '../kv/once.ts'
 import { changeSchema as applyChange, DEFINITION_BYTE_COST } from './change-schema.ts'
 import { changedSince } from './changed-since.ts'

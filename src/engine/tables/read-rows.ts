@@ -1,7 +1,6 @@
 /** Small reads of SQL rows, served from the applied state as GET reads a key, so that such a query needs no pin. */
 
 import type { ByteString } from '../../lib/bytes.ts'
-import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
@@ -9,6 +8,7 @@ import { ownerAt, type StorageKeyRange, TableKeyspace, tableAt } from '../../sql
 import { internalCommand } from '../commands/command.ts'
 import { localRead } from '../commands/local-read.ts'
 import type { CommandContext } from '../context.ts'
+import { SQL_LEVEL } from '../history/versions.ts'
 import { hiddenSeq } from '../owners/hidden.ts'
 import type { Row } from '../state/store.ts'
 

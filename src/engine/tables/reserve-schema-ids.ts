@@ -1,11 +1,11 @@
 /** Id reservation for schema changes in transactions (P21), which number their new objects before they commit. */
 
-import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { arrayReply, integerReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { LAST_OID } from '../../sql/schema/oids.ts'
 import { failedReply } from '../../sql/write-format/outcome.ts'
 import { internalCommand } from '../commands/command.ts'
+import { TRANSACTIONS_LEVEL } from '../history/versions.ts'
 import { checkMetaGroup } from '../shards/own-rows.ts'
 import { CommandAborted } from '../state/abort.ts'
 

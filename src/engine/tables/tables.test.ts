@@ -1,7 +1,6 @@
 /** Tests of the replicated schema: changes are compare-and-set, leave no trace when rolled back, and are saved. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { ColumnDefinition, NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import {
@@ -12,6 +11,7 @@ import {
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { tableOf } from '../../testing/sql/tables.ts'
 import { KvEngine } from '../engine.ts'
+import { SQL_LEVEL } from '../history/versions.ts'
 import { Tables } from './tables.ts'
 
 const APP: NamespaceDefinition = {

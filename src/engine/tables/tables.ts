@@ -7,12 +7,6 @@ import { assert } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { nextTick } from '../../lib/clock-ticks.ts'
-import {
-  DROP_SEQ_LEVEL,
-  FIRST_LEVEL,
-  FIXES_10_LEVEL,
-  TABLE_HISTORY_LEVEL,
-} from '../../protocol/cluster-versions.ts'
 import { firstOwnNumber, type GroupIdentity, UNSHARDED } from '../../protocol/shards.ts'
 import type { Definitions, NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import {
@@ -24,6 +18,7 @@ import {
 import { decodeObject, encodeObject } from '../../sql/schema/object-codec.ts'
 import { type SavedObjects, Schema } from '../../sql/schema/schema.ts'
 import type { SchemaChange, SchemaRefusal } from '../../sql/schema/schema-change.ts'
+import { DROP_SEQ_LEVEL, FIRST_LEVEL, FIXES_10_LEVEL, TABLE_HISTORY_LEVEL } from '../history/versions.ts'
 import { MaintenanceState } from './maintenance/maintenance-state.ts'
 import { SequenceCounters } from './sequence-counters.ts'
 

@@ -1,12 +1,12 @@
 /** Topic retention at apply: removes a batch of a partition's oldest messages, by age and then by size. */
 
 import { toByteString } from '../../lib/bytes.ts'
-import { TOPICS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import type { TopicDefinition } from '../../sql/schema/objects.ts'
 import { topicOf } from '../../sql/schema/topics.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { TOPICS_LEVEL } from '../history/versions.ts'
 import { MESSAGE_HEADER_BYTES, readMessageHeader } from './messages.ts'
 import { countWithin, decodePartition, type PartitionState, writePartition } from './partitions.ts'
 import { messageRange, partitionAt, topicAt } from './topic-keys.ts'

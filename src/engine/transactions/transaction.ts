@@ -1,13 +1,13 @@
 /** EXEC and WATCH in the engine. A transaction is a single command that carries the tokens of its watched keys. */
 
 import { AssertionError } from '../../lib/assert.ts'
-import { FIXES_17_LEVEL, REDIS_7_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { decodeReceivers, RECEIVERS_CODE } from '../../protocol/receivers.ts'
 import { arrayReply, errorCodeReply, integerReply, NULL_ARRAY_REPLY } from '../../protocol/reply.ts'
 import { decodeInner, decodeWatched } from '../../protocol/transaction.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { FIXES_17_LEVEL, REDIS_7_LEVEL } from '../history/versions.ts'
 import { joinedReply } from '../sessions/needed-replies.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { forecastCost } from '../values/string/cost-forecast.ts'

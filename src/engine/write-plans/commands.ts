@@ -1,5 +1,6 @@
 /** Internal commands that change table rows. Frontends never build them: query/ turns statements into write plans. */
 
+import { internalCommand } from '../commands/command.ts'
 import {
   BULK_BUILD_LEVEL,
   BULK_LOAD_LEVEL,
@@ -7,8 +8,7 @@ import {
   SQL_LEVEL,
   TRAILERS_LEVEL,
   TRANSACTIONS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
-import { internalCommand } from '../commands/command.ts'
+} from '../history/versions.ts'
 import { backfillRows } from './backfill.ts'
 import { buildIndex } from './build-index.ts'
 import { commitTransaction } from './commit.ts'

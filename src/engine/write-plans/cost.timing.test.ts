@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { FIXES_17_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { WriteOutcome } from '../../sql/write-format/outcome.ts'
 import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
+import { FIXES_17_LEVEL } from '../history/versions.ts'
 import { dueRange } from '../owners/retention-queue.ts'
 
 const list = (length: number, item: (at: number) => string) =>

@@ -1,6 +1,5 @@
 /** Drawing from sequences at apply (P6): for write plans, and for queries through the `draw` command. */
 
-import { FIXES_18_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { SequenceAccess, SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { decodeObject, encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
@@ -22,6 +21,7 @@ import {
 } from '../../sql/write-format/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
+import { FIXES_18_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../history/versions.ts'
 import { objectLock } from '../locks/lock-request.ts'
 import { checkMetaGroup } from '../shards/own-rows.ts'
 

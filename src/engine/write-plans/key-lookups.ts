@@ -5,11 +5,11 @@
 
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { FIXES_17_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kinds, type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
+import { FIXES_17_LEVEL } from '../history/versions.ts'
 import { objectLock, rowLock } from '../locks/lock-request.ts'
 import { COST, OBJECT_BYTES } from './budget.ts'
 import type { KeyLink } from './key-link.ts'

@@ -4,7 +4,6 @@
  */
 
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
-import { FILES_LEVEL, LARGE_COMMITS_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { type CostMeter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
@@ -17,6 +16,7 @@ import type { Tuple } from '../../sql/types/value.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { checkWithoutStoredFiles } from '../files/file-links.ts'
+import { FILES_LEVEL, LARGE_COMMITS_LEVEL, TRANSACTIONS_LEVEL } from '../history/versions.ts'
 import { PROVISIONAL_SEQ } from '../layers/layer-format.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
 import { Rows } from '../state/rows.ts'

@@ -3,7 +3,6 @@
  * changes of those before it, but not its own.
  */
 
-import { KEYED_DRAWS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
@@ -16,6 +15,7 @@ import { encodeResultsReply } from '../../sql/write-format/results-reply.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { WriteInputs } from '../../sql/write-format/write-plan.ts'
 import type { CommandContext } from '../context.ts'
+import { KEYED_DRAWS_LEVEL } from '../history/versions.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { ApplyStatementContext } from './apply-statement-context.ts'
 import { chargeStatement, WriteBudget } from './budget.ts'

@@ -6,7 +6,6 @@
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
-import { FIXES_17_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
@@ -20,6 +19,7 @@ import type { WritePlanHeader } from '../../sql/write-format/codec.ts'
 import { PLAN_AGAIN, SEARCH_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { ReadBasis, SearchSnapshot, WriteInputs } from '../../sql/write-format/write-plan.ts'
 import { accountKey, accountOf, isActiveIncarnation } from '../accounts/account.ts'
+import { FIXES_17_LEVEL } from '../history/versions.ts'
 import { TableLog } from '../replication/table-log.ts'
 import { checkOwnRows } from '../shards/own-rows.ts'
 import { CommandAborted } from '../state/abort.ts'

@@ -6,12 +6,12 @@
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { readU64, writeU64 } from '../../lib/bytes.ts'
-import { BULK_BUILD_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { readChange } from '../../sql/rows/changes.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
+import { BULK_BUILD_LEVEL } from '../history/versions.ts'
 
 export function encodeTombstoneGc(table: number, seqs: readonly number[]): Buffer[] {
   const writer = new ByteWriter()

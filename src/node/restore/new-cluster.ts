@@ -4,6 +4,7 @@
  */
 
 import { TOKEN_KEYS } from '../../engine/accounts/token-keys.ts'
+import { ACCOUNTS_LEVEL } from '../../engine/history/versions.ts'
 import { restoreFloorRow } from '../../engine/tables/changed-since.ts'
 import {
   allUnwritten,
@@ -13,7 +14,6 @@ import {
 } from '../../engine/tables/maintenance/owner-records.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
-import { ACCOUNTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Member } from '../../protocol/members.ts'
 import { confOfVoters } from '../../raft/membership.ts'
 import { saveAppliedState } from '../../replica/applied-state.ts'

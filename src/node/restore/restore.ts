@@ -6,12 +6,12 @@
  * the new ones are filled (M22).
  */
 
+import { SHARDS_LEVEL } from '../../engine/history/versions.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { initialHolders } from '../../engine/shards/placement.ts'
 import { summarize, summarizeGroups, withoutStore } from '../../engine/state-summary.ts'
 import { must } from '../../lib/assert.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
-import { SHARDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { type Member, NODE_NAME } from '../../protocol/members.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import { tryLoadAppliedState } from '../../replica/applied-state.ts'

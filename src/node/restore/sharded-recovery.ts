@@ -1,7 +1,7 @@
 /** The part of an unsafe recovery that makes all groups of a sharded cluster agree with each other (M23). */
 
+import { SHARDS_LEVEL } from '../../engine/history/versions.ts'
 import { emptyRecordCommand, shardCommands } from '../../engine/shards/commands.ts'
-import { SHARDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { CommandCursor } from '../../protocol/command-cursor.ts'
 import type { Member } from '../../protocol/members.ts'
 import type { Callback } from '../../storage/disk.ts'

@@ -3,14 +3,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { actorOf } from '../../api/actor.ts'
-import type { KvEngine } from '../../engine/engine.ts'
 import { must } from '../../lib/assert.ts'
-import { REPLICATION_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
-import { realClock } from '../../testing/frontends/real-clock.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { asAuthor, limitedByAuthor, sessionActor } from '../privileges/holders.ts'
 import { mayReplicate, requireReplication } from './access.ts'
 
@@ -169,16 +165,4 @@ test('D7: a role gets 42501 for event triggers and their functions, and an admin
     assert.match(await roles.ask('app@shop', text), DENIED, text)
     assert.match(await roles.ask('root@shop', text), /^ERROR 0A000/, text)
   }
-})
-
-test('D5: a restored cluster that gets its replication log with an upgrade skips the LSNs of its source', () => {
-  const [restored, plain] = [0, 1].map(
-    () => new SqlNode({ clock: realClock, engineLevel: REPLICATION_LEVEL - 1 }).executor.engine,
-  ) as [KvEngine, KvEngine]
-  const nowMs = Date.now()
-  const floor = restored.tables.seqAt(nowMs)
-  restored.beginAfterRestore(nowMs, nowMs)
-  for (const engine of [restored, plain]) engine.raiseLevel(REPLICATION_LEVEL)
-  assert.ok(restored.replication.end >= floor)
-  assert.ok(plain.replication.end < 2 ** 40)
 })

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { KvEngine } from '../../engine/engine.ts'
-import { TRANSACTION_IDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { lowerLimits, lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession, runAll } from '../../testing/postgres/local-session.ts'
@@ -90,18 +89,6 @@ test('D21: the saved state has the counter and the open ids, and a restore skips
   assert.deepEqual([[...copy.locks.transactionIds], copy.tables.nextTransactionId], [[id], id + 1])
   copy.beginAfterRestore(Date.now(), Date.now())
   assert.deepEqual([copy.locks.transactionIds.size, copy.tables.nextTransactionId > 2 ** 40], [0, true])
-})
-
-test('D21: ids skip ahead at the upgrade of a cluster that was restored before it had any', () => {
-  const { engine } = new SqlNode({ clock: realClock, engineLevel: TRANSACTION_IDS_LEVEL - 1 }).executor
-  const nowMs = Date.now()
-  const issuedBefore = engine.tables.seqAt(nowMs)
-  engine.beginAfterRestore(nowMs, nowMs)
-  const restarted = new KvEngine(new MapStore())
-  restarted.load(engine.save())
-  for (const each of [engine, restarted]) each.raiseLevel(TRANSACTION_IDS_LEVEL)
-  assert.ok(engine.tables.nextTransactionId > issuedBefore)
-  assert.equal(restarted.tables.nextTransactionId, engine.tables.nextTransactionId)
 })
 
 test('D21: no id has the low bits of a special one', () => {

@@ -16,7 +16,7 @@ import { LEADER_CHANGED, LEADS_NO_MORE, type Learning } from '../../protocol/mem
 import type { RaftCore } from '../../raft/core.ts'
 import type { ConfChangeStep } from '../../raft/types.ts'
 import { isConnectable } from '../../transport/address.ts'
-import { isBelowMinimum } from '../../transport/hello.ts'
+import { isOldBinaryRefusal } from '../../transport/hello.ts'
 import { olderBinaryError } from '../leader/cluster-version.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Placer } from '../shards/placer.ts'
@@ -83,7 +83,7 @@ export class Membership {
   onPeerRefused(reason: string): void {
     for (const operation of this.#operations) {
       const { request } = operation
-      if (isJoin(request) && isBelowMinimum(reason, request.name)) this.#finish(operation, reason)
+      if (isJoin(request) && isOldBinaryRefusal(reason, request.name)) this.#finish(operation, reason)
     }
   }
 

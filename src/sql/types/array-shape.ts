@@ -4,7 +4,7 @@
  * copies an array must keep the shape, with mapList() or withShape().
  */
 
-import { ARRAY_DIMENSIONS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { ARRAY_DIMENSIONS_LEVEL } from '../../engine/history/versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 
 /** The length of each dimension. */

@@ -3,7 +3,7 @@
  * order, so comparison and hashing need no special case. Code that computes with such a value must test for it.
  */
 
-import { SPECIAL_VALUES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { SPECIAL_VALUES_LEVEL } from '../../engine/history/versions.ts'
 import type { ShapeSource } from './array-shape.ts'
 import type { Decimal, Interval } from './value.ts'
 

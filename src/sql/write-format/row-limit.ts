@@ -1,6 +1,7 @@
 /** The row limit (Q8, O16): how many rows one statement or commit may change in place. Replicas use it too. */
 
-import { LARGE_COMMITS_LEVEL, RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
+import { LARGE_COMMITS_LEVEL } from '../../engine/history/versions.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'

@@ -12,7 +12,7 @@ import {
   TEMPORARY_LEVEL,
   TOPICS_LEVEL,
   TRANSACTIONS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
+} from '../../engine/history/versions.ts'
 import { readMetrics } from '../clients/metrics-text.ts'
 import { freePorts } from '../free-ports.ts'
 import { withCluster } from '../processes/cluster.ts'

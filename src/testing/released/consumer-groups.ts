@@ -1,5 +1,5 @@
 /** Consumer group fixtures, for the data directories, backups and reply sessions from cluster version 15 on. */
-import { REFERENCE_POLICIES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { REFERENCE_POLICIES_LEVEL } from '../../engine/history/versions.ts'
 import type { TestArgument } from '../engine/engine-client.ts'
 import { GroupGenerator } from '../engine/group-generator.ts'
 

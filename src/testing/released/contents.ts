@@ -9,7 +9,7 @@ import {
   FUNCTIONS_LEVEL,
   HYPERLOGLOG_LEVEL,
   SCRIPTS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
+} from '../../engine/history/versions.ts'
 import { httpRequest, KEEP_ALIVE } from '../clients/http-client.ts'
 import type { NodeEndpoint } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'

@@ -8,7 +8,7 @@ import {
   SLOTS_LEVEL,
   TOPICS_LEVEL,
   TRANSACTIONS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
+} from '../../engine/history/versions.ts'
 import { runSql } from '../clients/sql-request.ts'
 import { freePorts } from '../free-ports.ts'
 import { withCluster } from '../processes/cluster.ts'

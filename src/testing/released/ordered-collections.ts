@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import type { Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
-import { CONSUMER_GROUPS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { CONSUMER_GROUPS_LEVEL } from '../../engine/history/versions.ts'
 import type { NodeEndpoint } from '../processes/node-process.ts'
 import { changeGroupCommands, consumerGroupCommands } from './consumer-groups.ts'
 import { FAR_MS } from './contents.ts'

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { commandTable } from '../../engine/commands/command-table.ts'
-import { FIRST_LEVEL, ORDERS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { FIRST_LEVEL, ORDERS_LEVEL } from '../../engine/history/versions.ts'
 import { EngineClient } from '../engine/engine-client.ts'
 import { LAST_STORED_LEVEL, readFixture } from './fixtures.ts'
 import { run } from './replies.ts'

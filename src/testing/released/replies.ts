@@ -6,7 +6,6 @@
  */
 import { createHash } from 'node:crypto'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
-import { toByteString } from '../../lib/bytes.ts'
 import {
   ACCOUNTS_LEVEL,
   CONDITIONAL_WRITES_LEVEL,
@@ -18,7 +17,8 @@ import {
   LEASES_LEVEL,
   ORDERS_LEVEL,
   SLOTS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
+} from '../../engine/history/versions.ts'
+import { toByteString } from '../../lib/bytes.ts'
 import { CommandGenerator } from '../engine/command-generator.ts'
 import { ComparisonGenerator } from '../engine/comparison-generator.ts'
 import { EngineClient, type TestArgument } from '../engine/engine-client.ts'

@@ -1,6 +1,6 @@
 /** Fixtures of the SQL features from cluster version 17 on: it writes them, reads them back and uses them. */
 import assert from 'node:assert/strict'
-import { RANGE_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { RANGE_TYPES_LEVEL } from '../../engine/history/versions.ts'
 import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
 import type { NodeEndpoint } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'

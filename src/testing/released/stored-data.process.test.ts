@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { ENGINE_LEVEL } from '../../engine/level.ts'
 import {
   FIRST_LEVEL,
   LEASES_LEVEL,
   POSTGRES_LEVEL,
   SHARDS_LEVEL,
   WALL_TIME_LEVEL,
-} from '../../protocol/cluster-versions.ts'
+} from '../../engine/history/versions.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { extendedTest, sized } from '../extended.ts'
 import { freePorts } from '../free-ports.ts'

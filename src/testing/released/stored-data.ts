@@ -16,7 +16,7 @@ import {
   SQL_LEVEL,
   TOPICS_LEVEL,
   TRANSACTIONS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
+} from '../../engine/history/versions.ts'
 import { rowsOf } from '../clients/sql-request.ts'
 import type { NodeEndpoint } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'

@@ -3,7 +3,7 @@
  * version 7 on they also include users, and tables in which each user has separate rows. From version 12 on they
  * include the objects of the `postgres` dialect.
  */
-import { ACCOUNTS_LEVEL, POSTGRES_LEVEL, SQL_LEVEL } from '../../protocol/cluster-versions.ts'
+import { ACCOUNTS_LEVEL, POSTGRES_LEVEL, SQL_LEVEL } from '../../engine/history/versions.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import { fillFixtureSchema, fixtureContents } from '../postgres/fixture-schema.ts'
 import type { NodeEndpoint } from '../processes/node-process.ts'

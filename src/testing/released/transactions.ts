@@ -11,7 +11,7 @@ import {
   TABLE_HISTORY_LEVEL,
   TEMPORARY_LEVEL,
   TOPICS_LEVEL,
-} from '../../protocol/cluster-versions.ts'
+} from '../../engine/history/versions.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import type { FakeExecutor } from '../frontends/fake-executor.ts'

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { replyText } from '../../client/reply.ts'
-import { PASSWORD_HASHES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { PASSWORD_HASHES_LEVEL } from '../../engine/history/versions.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { LinesClient } from '../clients/lines-client.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'

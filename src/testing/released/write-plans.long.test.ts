@@ -5,9 +5,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { LAYERS_LEVEL, SHARDS_LEVEL, SQL_LEVEL, TRANSACTIONS_LEVEL } from '../../engine/history/versions.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
-import { LAYERS_LEVEL, SHARDS_LEVEL, SQL_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlEngine } from '../engine/sql-engine.ts'
 import { FakeExecutor } from '../frontends/fake-executor.ts'
 import { LAST_STORED_LEVEL, readFixture } from './fixtures.ts'

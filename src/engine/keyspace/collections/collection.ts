@@ -4,9 +4,9 @@
  */
 import { assert, must } from '../../../lib/assert.ts'
 import { WRONG_TYPE } from '../../../protocol/arguments.ts'
-import { FIXES_15_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { NotificationClass } from '../../../protocol/notification-classes.ts'
 import type { CommandContext } from '../../context.ts'
+import { FIXES_15_LEVEL } from '../../history/versions.ts'
 import type { Work } from '../../state/work.ts'
 import { type KeyRecord, RECORD_HEADER_SIZE, RecordType } from '../records.ts'
 import { CollectionRows } from './collection-rows.ts'

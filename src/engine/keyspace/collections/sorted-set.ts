@@ -3,8 +3,8 @@
  * collection, and a dictionary that maps members to scores. C8: both always hold the same members.
  */
 import { type ByteString, copyInto, toByteString } from '../../../lib/bytes.ts'
-import { FIXES_10_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { CommandContext } from '../../context.ts'
+import { FIXES_10_LEVEL } from '../../history/versions.ts'
 import { PRICE } from '../../state/work.ts'
 import { RecordType } from '../records.ts'
 import { Collection, openCollection } from './collection.ts'

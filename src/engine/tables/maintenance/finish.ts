@@ -1,6 +1,6 @@
 /** Completion of a flush, once all its files are written. */
 
-import { FIXES_17_LEVEL } from '../../../protocol/cluster-versions.ts'
+import { FIXES_17_LEVEL } from '../../history/versions.ts'
 import { type ExportDirectory, ONLY_DUE, type TableJob } from './definitions.ts'
 import type { MaintenanceState } from './maintenance-state.ts'
 

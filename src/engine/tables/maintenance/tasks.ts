@@ -3,11 +3,11 @@
  * a new attempt. Only the newest attempt can end the task, so a deposed leader cannot report an outcome.
  */
 
-import { MAINTENANCE_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { integerReply } from '../../../protocol/reply.ts'
 import { internalCommand } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { MAINTENANCE_LEVEL } from '../../history/versions.ts'
 import type { TableJob, TaskKind } from './definitions.ts'
 import type { JobStep } from './job-steps.ts'
 

@@ -5,11 +5,11 @@
 
 import { ByteReader } from '../../../lib/byte-reader.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
-import { MAINTENANCE_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { integerReply } from '../../../protocol/reply.ts'
 import { accountOf } from '../../accounts/account.ts'
 import { internalCommand } from '../../commands/command.ts'
+import { MAINTENANCE_LEVEL } from '../../history/versions.ts'
 import { isUnfinished, jobId, type TableJob, type UserArchive } from './definitions.ts'
 import type { MaintenanceState } from './maintenance-state.ts'
 

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ERROR_TEXTS_LEVEL, LEASES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { script } from '../../../testing/engine/engine-script.ts'
 import { kvDelete, kvGet, kvPut, runKv } from '../../../testing/engine/kv-requests.ts'
 import { bytesIn } from '../../../testing/engine/sent-reply.ts'
 import { extendedTest } from '../../../testing/extended.ts'
+import { ERROR_TEXTS_LEVEL, LEASES_LEVEL } from '../../history/versions.ts'
 
 const FIELDS = Array.from({ length: 2_000 }, (_, i) => [`field ${i}`, 'v'.repeat(i % 400)]).flat()
 

@@ -1,12 +1,12 @@
 /** DUMP and RESTORE: serialization of a key's value in a format that is compatible with Redis. */
 import { grouped } from '../../../lib/grouped.ts'
 import { invalidExpireTime, NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { COLLECTIONS_LEVEL, FIXES_18_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, errorCodeReply, errorReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL, FIXES_18_LEVEL } from '../../history/versions.ts'
 import { decodeHead, hasOrder } from '../../keyspace/collections/head.ts'
 import { anyExpiry, MILLISECOND_MS } from '../../keyspace/expiry-time.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
-import { LEASES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import { LEGACY_LIMITS } from '../../history/limits.ts'
+import { LEASES_LEVEL } from '../../history/versions.ts'
 import { CURSOR_END, encodeRandomStart } from './scan.ts'
 
 /** Runs SCAN to completion and returns the keys of each page. */

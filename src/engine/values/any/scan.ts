@@ -5,12 +5,12 @@
  * once.
  */
 import { type ByteString, fromByteString, readU32, toByteString, writeU32 } from '../../../lib/bytes.ts'
-import { FIRST_LEVEL, RANGES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { globMatches } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, NULL_REPLY, textReply } from '../../../protocol/reply.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { FIRST_LEVEL, RANGES_LEVEL } from '../../history/versions.ts'
 import { INVALID_CURSOR, type Paging, parsePaging } from '../../keyspace/collections/paging.ts'
 import { recordRange, userKeyOf } from '../../keyspace/keys.ts'
 import { KeyRecord, RECORD_HEADER_SIZE } from '../../keyspace/records.ts'

@@ -1,10 +1,10 @@
 /** GEOADD, GEOPOS, GEODIST and GEOHASH: commands on a sorted set whose scores encode geographic points. */
 import { optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { doubleText } from '../../../protocol/doubles.ts'
 import { arrayReply, NULL_ARRAY_REPLY, NULL_REPLY, textReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { openSortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { PRICE } from '../../state/work.ts'
 import { zadd } from '../zset/add.ts'

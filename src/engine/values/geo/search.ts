@@ -1,10 +1,10 @@
 /** GEOSEARCH, GEOSEARCHSTORE and the older GEORADIUS commands: find the members within a circle or a box. */
 import { REPLY_TOO_LARGE, refuseLongNames } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, EMPTY_ARRAY_REPLY, integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { PRICE } from '../../state/work.ts'
 import { bytesOf, inOrder, type ScoredMember, storeMembers } from '../zset/members.ts'

@@ -1,11 +1,11 @@
 /** HSETEX, HGETEX and HGETDEL: set or read hash fields, and change their TTLs or delete them in the same step. */
 import { must } from '../../../lib/assert.ts'
 import { optionWord, refuseLongNames, wrongArity } from '../../../protocol/arguments.ts'
-import { REDIS_8_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply, integerReply, isErrorReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { REDIS_8_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { MILLISECOND_MS, SECOND_MS } from '../../keyspace/expiry-time.ts'
 import { convertAfterSet, convertBeforeExpire, convertBeforeSet } from './encoding.ts'

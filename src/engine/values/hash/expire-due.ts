@@ -1,9 +1,9 @@
 /** Hash field TTL expiry: the internal command that the leader proposes to remove expired fields (C9). */
 import { toByteString } from '../../../lib/bytes.ts'
-import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { integerReply } from '../../../protocol/reply.ts'
 import { internalCommand } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { expiryOf } from '../../keyspace/collections/entries.ts'
 import { type DueField, type DueFields, decodeDueFields } from '../../keyspace/collections/field-expiry.ts'

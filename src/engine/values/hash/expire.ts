@@ -1,10 +1,10 @@
 /** HEXPIRE, HPEXPIRE, HEXPIREAT, HPEXPIREAT and HPERSIST: set or remove the TTLs of hash fields. */
 import { invalidExpireTime, NOT_AN_INTEGER, optionWord } from '../../../protocol/arguments.ts'
-import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL } from '../../history/versions.ts'
 import { MILLISECOND_MS, SECOND_MS } from '../../keyspace/expiry-time.ts'
 import { convertBeforeExpire } from './encoding.ts'
 import { findField, openHash, removeField, setFieldTime } from './fields.ts'

@@ -1,11 +1,11 @@
 /** HINCRBY and HINCRBYFLOAT: arithmetic on hash fields. The field keeps its TTL. */
 import { fromByteString } from '../../../lib/bytes.ts'
 import { NOT_AN_INTEGER, OVERFLOW, refuseLongNames } from '../../../protocol/arguments.ts'
-import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { addIntegers, parseInteger } from '../../../protocol/integers.ts'
 import { bulkReply, errorReply, integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL } from '../../history/versions.ts'
 import { NOT_A_FLOAT, NOT_FINITE, parseOperand } from '../string/increment-float.ts'
 import { addLongDoubles, formatLongDouble, INFINITE, ZERO } from '../string/long-double.ts'
 import { bytesOfValue, findField, openOrNewHash } from './fields.ts'

@@ -1,11 +1,11 @@
 /** HRANDFIELD: picks random fields, identically on every node. Expired fields are never picked. */
 import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
-import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EMPTY_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { drawAny, drawDistinct, parseSampleCount } from '../../keyspace/collections/sampling.ts'
 import { openHash } from './fields.ts'

@@ -1,12 +1,12 @@
 /** HGETALL, HKEYS, HVALS and HSCAN: read all fields of a hash, at once or in pages. */
 import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
-import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { globMatches } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EMPTY_ARRAY_REPLY, mapReply } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL } from '../../history/versions.ts'
 import type { EntrySpan } from '../../keyspace/collections/entries.ts'
 import { type ReplyFormat, throwIfLongRead } from '../../keyspace/collections/long-read.ts'
 import { INVALID_CURSOR, NO_PAGE, parseCursor, parsePaging } from '../../keyspace/collections/paging.ts'

@@ -1,12 +1,12 @@
 /** HGET, HMGET, HEXISTS, HLEN and HSTRLEN: single fields of a hash. */
 import { must } from '../../../lib/assert.ts'
 import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
-import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import type { FieldRest } from '../../keyspace/collections/entries.ts'
 import { RowKind } from '../../keyspace/collections/row-keys.ts'

@@ -1,8 +1,8 @@
 /** HTTL, HPTTL, HEXPIRETIME and HPEXPIRETIME: report the TTLs or expiry times of hash fields; -1 = no TTL. */
 
-import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL } from '../../history/versions.ts'
 import { findField, openHash } from './fields.ts'
 import { FIELDS, parseFields, replyPerField } from './named-fields.ts'
 

@@ -1,9 +1,9 @@
 /** HSET, HMSET, HSETNX and HDEL, and the helpers with which other commands store and delete fields. */
 import { refuseLongNames, wrongArity } from '../../../protocol/arguments.ts'
-import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { convertAfterSet, convertBeforeSet } from './encoding.ts'
 import { findField, makeHash, openHash, openOrNewHash, removeField, setField } from './fields.ts'

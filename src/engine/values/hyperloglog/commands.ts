@@ -1,6 +1,5 @@
 /** The HyperLogLog commands. */
 import { optionWord } from '../../../protocol/arguments.ts'
-import { HYPERLOGLOG_LEVEL } from '../../../protocol/cluster-versions.ts'
 import {
   arrayReply,
   bulkReply,
@@ -11,6 +10,7 @@ import {
 } from '../../../protocol/reply.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { HYPERLOGLOG_LEVEL } from '../../history/versions.ts'
 import type { KeyRecord } from '../../keyspace/records.ts'
 import type { Work } from '../../state/work.ts'
 import { readString, replaceString } from '../string/strings.ts'

@@ -1,9 +1,9 @@
 /** Tests of HyperLogLogs that need no redis-server: known bytes, the differences from Redis, and hostile values. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { HYPERLOGLOG_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
+import { HYPERLOGLOG_LEVEL } from '../../history/versions.ts'
 import { EMPTY_HYPERLOGLOG, HEADER_SIZE } from './format.ts'
 
 const CORRUPTED = '-INVALIDOBJ Corrupted HLL object detected\r\n'

@@ -3,13 +3,13 @@
  * in MULTI and scripts. The client's node does the waiting (C14).
  */
 import { REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { arrayReply, bulkReply, NULL_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
 import { parseTimeout } from '../../../protocol/timeouts.ts'
 import type { BlockingRequest, ParseBlockingRequest, TakenFrom } from '../../blocking/blocking-request.ts'
 import { command } from '../../commands/command.ts'
 import { parseEnd, parseMultiplePop } from '../../commands/multiple-pop.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { ENDS, type ListEnd, openList } from './elements.ts'
 import { moveElement } from './move.ts'

@@ -1,11 +1,11 @@
 /** Tests of list behaviour that the differential tests miss: encodings, keyspace notifications and limits. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { LEASES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { checkCollections } from '../../../testing/engine/collection-invariants.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { assertNotifications, assertSameRevision } from '../../../testing/engine/engine-script.ts'
+import { LEASES_LEVEL } from '../../history/versions.ts'
 
 function encodingOf(client: EngineClient, key: string): string {
   return client.run('OBJECT', 'ENCODING', key).split('\r\n')[1] as string

@@ -1,6 +1,5 @@
 /** LPOP, RPOP and LMPOP: remove elements from one end of a list. */
 import { REPLY_TOO_LARGE, wrongArity } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import {
   arrayReply,
@@ -14,6 +13,7 @@ import { command } from '../../commands/command.ts'
 import { membersReply } from '../../commands/members-reply.ts'
 import { type MultiplePop, parseMultiplePop } from '../../commands/multiple-pop.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { ENDS, type ListEnd, openList, readElements } from './elements.ts'
 import { removeRange } from './remove.ts'

@@ -1,9 +1,9 @@
 /** LPUSH, RPUSH, LPUSHX and RPUSHX. */
 
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { type ListEnd, newList, openList, pushElements } from './elements.ts'
 
 /** The command replies with the new length. `mayCreate` allows it to create a missing list. */

@@ -1,6 +1,5 @@
 /** LLEN, LRANGE, LINDEX and LPOS: the read commands on lists. */
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import {
   arrayReply,
@@ -12,6 +11,7 @@ import {
 } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { nameIn, textOf } from '../../keyspace/collections/entries.ts'
 import { ranksReply } from '../../keyspace/collections/long-range-read.ts'

@@ -1,10 +1,10 @@
 /** LREM and LTRIM, and the helper with which other commands remove elements. */
 import { NOT_AN_INTEGER } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { COUNT_MIN, COUNT_OUT_OF_RANGE } from '../../keyspace/collections/sampling.ts'
 import { eachEqual, openList } from './elements.ts'

@@ -1,10 +1,10 @@
 /** LSET and LINSERT: replace an element, or insert one next to a pivot. */
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { longText } from '../../keyspace/collections/entries.ts'
 import { eachEqual, openList } from './elements.ts'
 import { growEncoding, shrinkEncoding } from './encoding.ts'

@@ -1,9 +1,9 @@
 /** SADD, SREM and SMOVE. */
 import { refuseLongNames } from '../../../protocol/arguments.ts'
-import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL } from '../../history/versions.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { encodingFor, firstEncoding } from './encoding.ts'

@@ -1,13 +1,13 @@
 /** Set algebra: SINTER, SINTERCARD, SUNION, SDIFF and their STORE variants. */
 
 import { optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply, integerReply, setReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import { membersReply } from '../../commands/members-reply.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { PRICE, VIEW_BYTES } from '../../state/work.ts'

@@ -1,6 +1,5 @@
 /** SPOP and SRANDMEMBER: pick random members. */
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import {
   bulkReply,
@@ -13,6 +12,7 @@ import {
 import { command } from '../../commands/command.ts'
 import { membersReply } from '../../commands/members-reply.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import type { EntrySpan } from '../../keyspace/collections/entries.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'

@@ -1,12 +1,12 @@
 /** SCARD, SISMEMBER, SMISMEMBER, SMEMBERS and SSCAN: the read commands on sets. */
 
-import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { globMatches } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, integerReply, setReply, textReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import { membersReply } from '../../commands/members-reply.ts'
 import type { CommandContext } from '../../context.ts'
+import { COLLECTIONS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { INVALID_CURSOR, NO_PAGE, parseCursor, parsePaging } from '../../keyspace/collections/paging.ts'

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
 import { toByteString } from '../../../lib/bytes.ts'
-import { LEASES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { commandKeys } from '../../../protocol/command-keys.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
 import { recordNotifications } from '../../../testing/engine/engine-script.ts'
 import { AclRules } from '../../accounts/acl/rules.ts'
 import { commandTable } from '../../commands/command-table.ts'
+import { LEASES_LEVEL } from '../../history/versions.ts'
 
 function filled(level?: number): EngineClient {
   const client = new EngineClient(undefined, undefined, level)

@@ -10,7 +10,6 @@ import {
   SYNTAX_ERROR,
   WRONG_TYPE,
 } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseDouble } from '../../../protocol/doubles.ts'
 import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -19,6 +18,7 @@ import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { LEGACY_LIMITS } from '../../history/limits.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { RecordType } from '../../keyspace/records.ts'

@@ -1,9 +1,9 @@
 /** XADD: appends an entry to a stream. */
 import { wrongArity } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { byteStringReply, errorReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'
 import { isSame } from '../../keyspace/collections/entries.ts'
 import { RecordType } from '../../keyspace/records.ts'

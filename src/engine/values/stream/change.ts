@@ -1,10 +1,10 @@
 /** XDEL and XSETID: delete stream entries and set a stream's metadata. */
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { openStream, outerId, rankOf } from './entries.ts'
 import { FIRST_ID, INVALID_ID, parseId } from './ids.ts'

@@ -1,10 +1,10 @@
 /** XDELEX and XACKDEL: delete stream entries under a reference policy, and report the outcome for each id. */
 import { optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { REFERENCE_POLICIES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { REFERENCE_POLICIES_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { deleteEntries } from './change.ts'
 import { openStream } from './entries.ts'

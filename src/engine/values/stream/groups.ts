@@ -1,5 +1,5 @@
 /** The error that scripts get for consumer group commands below their cluster version. Old entries replay with it. */
-import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
+import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../history/versions.ts'
 
 const NAMES: ReadonlySet<string> = new Set(
   'xack xautoclaim xclaim xgroup xinfo|consumers xinfo|groups xpending xreadgroup'.split(' '),

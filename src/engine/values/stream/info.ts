@@ -1,6 +1,5 @@
 /** XINFO STREAM and XINFO HELP: report a stream's metadata. */
 import { NOT_AN_INTEGER, optionWord } from '../../../protocol/arguments.ts'
-import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import {
   arrayReply,
@@ -13,6 +12,7 @@ import {
 } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { NO_SUCH_KEY } from './change.ts'
 import { openStream, outerId } from './entries.ts'

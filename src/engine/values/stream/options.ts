@@ -1,8 +1,8 @@
 /** Option parser for XADD and XTRIM. */
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { REFERENCE_POLICIES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { errorReply } from '../../../protocol/reply.ts'
+import { REFERENCE_POLICIES_LEVEL } from '../../history/versions.ts'
 import { type GivenId, INVALID_ID, parseGivenId, parseId } from './ids.ts'
 import { isReferencePolicy, type ReferencePolicy } from './references.ts'
 

@@ -1,10 +1,10 @@
 /** XLEN, XRANGE and XREVRANGE. */
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { EMPTY_ARRAY_REPLY, errorReply, integerReply, NULL_ARRAY_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { openStream } from './entries.ts'
 import { INVALID_ID, idAfter, idBefore, parseEnd, parseId } from './ids.ts'
 import { entriesReply } from './reply.ts'

@@ -1,11 +1,11 @@
 /** XREAD: reads the entries that follow a given id in one or more streams. */
 import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, errorCodeReply, isErrorReply, NULL_ARRAY_REPLY } from '../../../protocol/reply.ts'
 import type { BlockingRequest } from '../../blocking/blocking-request.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { outerId } from './entries.ts'

@@ -1,9 +1,9 @@
 /** Tests of reference policies: XDELEX, XACKDEL, and the options of XADD and XTRIM. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { REFERENCE_POLICIES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
 import { script } from '../../../testing/engine/engine-script.ts'
+import { REFERENCE_POLICIES_LEVEL } from '../../history/versions.ts'
 
 /** A stream of six entries. Group g has read four of them, and group h five, of which it has acknowledged 1 and 3. */
 function twoGroups(client = new EngineClient()): EngineClient {

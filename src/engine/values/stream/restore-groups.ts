@@ -3,10 +3,10 @@
  * written in parts. No command of Redis can make a deleted entry pending, or set a consumer's times.
  */
 
-import { CONSUMER_GROUPS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { errorReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { CONSUMER_GROUPS_LEVEL } from '../../history/versions.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { readPayload } from '../any/dump.ts'

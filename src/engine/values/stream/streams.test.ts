@@ -1,10 +1,10 @@
 /** Tests of stream behaviour that the differential tests miss: clocks, trimming and limits. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { assertSameRevision, script } from '../../../testing/engine/engine-script.ts'
+import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../history/versions.ts'
 
 const NOW_MS = 1_700_000_000_000
 

@@ -4,10 +4,10 @@
  * Redis. With DELREF and ACKED, Redis removes single entries, so '~' only limits their number.
  */
 
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { openStream, rankOf, ranksBetween } from './entries.ts'
 import type { ConsumerGroup } from './groups/consumer-group.ts'

@@ -1,10 +1,10 @@
 /** Tests of conditional writes to strings. The replies and digests are those of Redis 8.8 and Valkey 9.1. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CONDITIONAL_WRITES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
 import { assertNotifications, assertSameRevision, script } from '../../../testing/engine/engine-script.ts'
+import { CONDITIONAL_WRITES_LEVEL } from '../../history/versions.ts'
 
 const WRONG_TYPE = '-WRONGTYPE Operation against a key holding the wrong kind of value'
 const SYNTAX = '-ERR syntax error'

@@ -1,10 +1,10 @@
 /** Value comparisons: the conditions IFEQ, IFNE, IFDEQ and IFDNE, and the commands DIGEST, DELEX and DELIFEQ. */
 import { xxh3 } from '../../../lib/xxh3.ts'
 import { optionWord, wrongArity } from '../../../protocol/arguments.ts'
-import { CONDITIONAL_WRITES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { errorReply, integerReply, NULL_REPLY, textReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { CONDITIONAL_WRITES_LEVEL } from '../../history/versions.ts'
 import { PRICE } from '../../state/work.ts'
 import { readString } from './strings.ts'
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
-import { FIXES_17_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
+import { FIXES_17_LEVEL } from '../../history/versions.ts'
 import { Work } from '../../state/work.ts'
 
 const { commandCost } = limits

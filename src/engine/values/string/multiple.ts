@@ -1,12 +1,12 @@
 /** MGET, MSET, MSETNX and MSETEX: several strings in one step. */
 
 import { REPLY_TOO_LARGE, SYNTAX_ERROR, wrongArity } from '../../../protocol/arguments.ts'
-import { CONDITIONAL_WRITES_LEVEL, FIXES_17_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply, integerReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { CONDITIONAL_WRITES_LEVEL, FIXES_17_LEVEL } from '../../history/versions.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { expiryOf } from './expiry-option.ts'
 import { parseSetOptions, SET_EXPIRY_SYNTAX } from './set-options.ts'

@@ -1,7 +1,7 @@
 /** Option parser for SET and MSETEX. */
 import { optionWord } from '../../../protocol/arguments.ts'
-import { CONDITIONAL_WRITES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { CommandContext } from '../../context.ts'
+import { CONDITIONAL_WRITES_LEVEL } from '../../history/versions.ts'
 import { isComparisonWord, type ValueComparison } from './comparison.ts'
 import { type ExpiryOption, isExpiryWord, takeExpiry } from './expiry-option.ts'
 

@@ -1,10 +1,10 @@
 /** ZADD and ZINCRBY: add members or update their scores. */
 import { optionWord, refuseLongNames, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { doubleReply, parseDouble } from '../../../protocol/doubles.ts'
 import { errorReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { newSortedSet, openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { NOT_A_FLOAT } from '../string/increment-float.ts'
 import { encodingWith } from './encoding.ts'

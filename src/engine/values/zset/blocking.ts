@@ -3,13 +3,13 @@
  * scripts. The client's node does the waiting (C14).
  */
 
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { doubleReply } from '../../../protocol/doubles.ts'
 import { arrayReply, bulkReply, NULL_ARRAY_REPLY } from '../../../protocol/reply.ts'
 import { parseTimeout } from '../../../protocol/timeouts.ts'
 import type { BlockingRequest, ParseBlockingRequest } from '../../blocking/blocking-request.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { openSortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import type { ScoredMember } from './members.ts'

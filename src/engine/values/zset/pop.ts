@@ -1,6 +1,5 @@
 /** ZPOPMIN, ZPOPMAX and ZMPOP: remove and return the members with the lowest or highest scores. */
 import { REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { doubleReply } from '../../../protocol/doubles.ts'
 import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -14,6 +13,7 @@ import {
 import { command } from '../../commands/command.ts'
 import { type MultiplePop, parseMultiplePop as parsePop } from '../../commands/multiple-pop.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { PRICE } from '../../state/work.ts'
 import { bytesOf, membersOf, membersReply, type ScoredMember } from './members.ts'

@@ -1,10 +1,10 @@
 /** ZRANDMEMBER: picks random members, identically on every node. */
 import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, EMPTY_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { type EntrySpan, scoreOf } from '../../keyspace/collections/entries.ts'
 import { countDraws, drawAny, drawDistinct, parseSampleCount } from '../../keyspace/collections/sampling.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'

@@ -1,10 +1,10 @@
 /** ZRANGE, ZRANGESTORE and the older range commands that ZRANGE's options replace. */
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { EMPTY_ARRAY_REPLY, errorReply, integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { type FindRanks, parseRange, type RangeKind } from './bounds.ts'
 import { membersOf, ranksReply, type SortedSetRanks, storeMembers } from './members.ts'

@@ -1,10 +1,10 @@
 /** ZCARD, ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCOUNT and ZLEXCOUNT: scores, ranks and counts. */
 import { optionWord, SYNTAX_ERROR, wrongArity } from '../../../protocol/arguments.ts'
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { doubleReply } from '../../../protocol/doubles.ts'
 import { arrayReply, integerReply, NULL_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { parseRange, type RangeKind } from './bounds.ts'
 

@@ -1,9 +1,9 @@
 /** ZREM and ZREMRANGEBYRANK, -BYSCORE and -BYLEX. */
 
-import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import { ORDERS_LEVEL } from '../../history/versions.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { parseRange, type RangeKind } from './bounds.ts'
 import type { SortedSetRanks } from './members.ts'

@@ -1,10 +1,10 @@
 /** The type `hstore` (F46): a set of text keys, each with a text value or NULL. */
 
+import { HSTORE_LEVEL } from '../../../engine/history/versions.ts'
 import { bigEndian32 } from '../../../lib/big-endian.ts'
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, toByteString, utf8Of } from '../../../lib/bytes.ts'
 import { withBackslashes, withoutBackslashes } from '../../../lib/escapes.ts'
-import { HSTORE_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { dimensionsOf, subscriptFailure } from '../array-shape.ts'
 import type { TypeDescriptor } from '../descriptor.ts'

@@ -3,7 +3,7 @@
  * minus 2^63, which is stored and sorted as a bigint is.
  */
 
-import { REPLICATION_LEVEL } from '../../../protocol/cluster-versions.ts'
+import { REPLICATION_LEVEL } from '../../../engine/history/versions.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
 import { integerOf } from '../integer.ts'
 import { filled, sized } from '../postgres/binary-fields.ts'

@@ -3,9 +3,9 @@
  * condition on their labels. A value is its canonical text. No parser is recursive, so no input can overflow the stack.
  */
 
+import { HSTORE_LEVEL } from '../../../engine/history/versions.ts'
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, utf8Of } from '../../../lib/bytes.ts'
-import { HSTORE_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { isWordCharacter } from '../../functions/case-mapping.ts'
 import { characterCount, detachedText } from '../../functions/characters.ts'

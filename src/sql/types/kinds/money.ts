@@ -1,6 +1,6 @@
 /** The type `money` (F47): a bigint that counts cents, with the text form of the locales C and en_US. */
 
-import { SCALAR_TYPES_LEVEL as level } from '../../../protocol/cluster-versions.ts'
+import { SCALAR_TYPES_LEVEL as level } from '../../../engine/history/versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
 import { integerOf } from '../integer.ts'

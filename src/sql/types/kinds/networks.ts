@@ -1,6 +1,6 @@
 /** Descriptors of `cidr`, whose values are those of `inet` without host bits, and of MAC addresses (F47). */
 
-import { SCALAR_TYPES_LEVEL as level } from '../../../protocol/cluster-versions.ts'
+import { SCALAR_TYPES_LEVEL as level } from '../../../engine/history/versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
 import { hostMask, inetOf, inetParts, inetText, networkOf, readCidr } from '../inet.ts'

@@ -1,6 +1,6 @@
 /** The type `point` (F47). A value is its binary form: two doubles. */
 
-import { SCALAR_TYPES_LEVEL as level } from '../../../protocol/cluster-versions.ts'
+import { SCALAR_TYPES_LEVEL as level } from '../../../engine/history/versions.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
 import { doubleText, readDouble } from '../double.ts'
 import { sized } from '../postgres/binary-fields.ts'

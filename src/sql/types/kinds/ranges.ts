@@ -1,6 +1,6 @@
 /** Descriptors of the ranges and multiranges (F44). */
 
-import { RANGE_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
+import { RANGE_TYPES_LEVEL } from '../../../engine/history/versions.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
 import { rangeBytes, readBinaryMultirange, readBinaryRange } from '../ranges/binary-forms.ts'
 import { RangeValue, rangeOfKey, readStoredRange } from '../ranges/range.ts'

@@ -1,6 +1,6 @@
 /** Descriptors of character strings, byte strings and JSON. */
 
-import { REFCURSOR_LEVEL } from '../../../protocol/cluster-versions.ts'
+import { REFCURSOR_LEVEL } from '../../../engine/history/versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { TypeDescriptor } from '../descriptor.ts'

@@ -3,7 +3,7 @@
  * the type: its high bits are the time in UTC, which may lie outside the day, and its low bits fall with the offset.
  */
 
-import { SCALAR_TYPES_LEVEL as level } from '../../../protocol/cluster-versions.ts'
+import { SCALAR_TYPES_LEVEL as level } from '../../../engine/history/versions.ts'
 import { notSupported } from '../../errors/failure.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
 import { integerOf } from '../integer.ts'

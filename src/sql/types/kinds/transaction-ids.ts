@@ -1,6 +1,6 @@
 /** Descriptors of transaction ids, of their snapshots (D21), and of row identifiers (D24). */
 
-import { TRANSACTION_IDS_LEVEL as level } from '../../../protocol/cluster-versions.ts'
+import { TRANSACTION_IDS_LEVEL as level } from '../../../engine/history/versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
 import { integerOf } from '../integer.ts'

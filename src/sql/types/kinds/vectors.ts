@@ -1,7 +1,7 @@
 /** Descriptors of EMBEDDING and of pgvector's `vector` and `halfvec`. */
 
+import { HALFVEC_LEVEL } from '../../../engine/history/versions.ts'
 import { unreachable } from '../../../lib/assert.ts'
-import { HALFVEC_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
 import { realText, singleText } from '../double.ts'

@@ -1,6 +1,6 @@
 /** The type `xml` (F47): well-formed content, which is stored as it was written. */
 
-import { SCALAR_TYPES_LEVEL as level } from '../../../protocol/cluster-versions.ts'
+import { SCALAR_TYPES_LEVEL as level } from '../../../engine/history/versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
 import { declarationText, splitDeclaration, xmlProblem } from '../xml-syntax.ts'

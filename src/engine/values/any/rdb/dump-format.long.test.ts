@@ -3,16 +3,12 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { crc64 } from '../../../../lib/crc64.ts'
 import { SeededRandom } from '../../../../lib/random.ts'
-import {
-  COLLECTIONS_LEVEL,
-  REDIS_7_LEVEL,
-  REDIS_8_LEVEL,
-  RELEASE_19_LEVEL,
-} from '../../../../protocol/cluster-versions.ts'
+import { RELEASE_19_LEVEL } from '../../../../protocol/cluster-versions.ts'
 import { limits } from '../../../../protocol/limits.ts'
 import { EngineClient } from '../../../../testing/engine/engine-client.ts'
 import { script } from '../../../../testing/engine/engine-script.ts'
 import { extendedTest } from '../../../../testing/extended.ts'
+import { COLLECTIONS_LEVEL, REDIS_7_LEVEL, REDIS_8_LEVEL } from '../../../history/versions.ts'
 import type { FullValue } from '../full-value.ts'
 import { DumpVersion, decodeDump, encodeDump, isDump } from './dump-format.ts'
 import { RdbReader } from './rdb-reader.ts'

@@ -6,14 +6,9 @@
 import { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { toByteString } from '../../../../lib/bytes.ts'
 import { crc64 } from '../../../../lib/crc64.ts'
-import {
-  COLLECTIONS_LEVEL,
-  ORDERS_LEVEL,
-  REDIS_7_LEVEL,
-  REDIS_8_LEVEL,
-  RELEASE_19_LEVEL,
-} from '../../../../protocol/cluster-versions.ts'
+import { RELEASE_19_LEVEL } from '../../../../protocol/cluster-versions.ts'
 import { errorReply } from '../../../../protocol/reply.ts'
+import { COLLECTIONS_LEVEL, ORDERS_LEVEL, REDIS_7_LEVEL, REDIS_8_LEVEL } from '../../../history/versions.ts'
 import { ENGINE_LEVEL } from '../../../level.ts'
 import type { Work } from '../../../state/work.ts'
 import type { HashField } from '../../hash/fields.ts'

@@ -11,8 +11,8 @@
  */
 import type { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { readVarint } from '../../../../lib/varint.ts'
-import { CONSUMER_GROUPS_LEVEL, FIXES_17_LEVEL } from '../../../../protocol/cluster-versions.ts'
 import { errorReply } from '../../../../protocol/reply.ts'
+import { CONSUMER_GROUPS_LEVEL, FIXES_17_LEVEL } from '../../../history/versions.ts'
 import { packFields, type StreamEntry, unpackFields } from '../../stream/entries.ts'
 import type { FullStream } from '../../stream/full-stream.ts'
 import { FIRST_ID, ID_SIZE } from '../../stream/ids.ts'

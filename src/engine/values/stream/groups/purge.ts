@@ -1,9 +1,9 @@
 /** Consumer purge: the part of the collection GC (C11) that removes the pending entries of a deleted consumer. */
 import { toByteString } from '../../../../lib/bytes.ts'
-import { CONSUMER_GROUPS_LEVEL } from '../../../../protocol/cluster-versions.ts'
 import { OK_REPLY } from '../../../../protocol/reply.ts'
 import { internalCommand } from '../../../commands/command.ts'
 import type { CommandContext } from '../../../context.ts'
+import { CONSUMER_GROUPS_LEVEL } from '../../../history/versions.ts'
 import { headRowKey, type NestedScope } from '../../../keyspace/collections/nested-collection.ts'
 import { PATH_STEP_SIZE, parseRowKey, removalKey, removalOf } from '../../../keyspace/collections/row-keys.ts'
 import { ConsumerGroup } from './consumer-group.ts'

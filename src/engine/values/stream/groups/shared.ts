@@ -1,8 +1,8 @@
 /** Helpers of the consumer group commands: their common description, their errors, and consumers made on first use. */
 
-import { CONSUMER_GROUPS_LEVEL } from '../../../../protocol/cluster-versions.ts'
 import { limits } from '../../../../protocol/limits.ts'
 import type { CommandContext } from '../../../context.ts'
+import { CONSUMER_GROUPS_LEVEL } from '../../../history/versions.ts'
 import type { Consumer } from './consumer.ts'
 import type { OpenedGroup } from './stream-groups.ts'
 
