@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LOCAL_RUN } from '../../engine/write-plans/private-context.ts'
-import { limits } from '../../protocol/limits.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
