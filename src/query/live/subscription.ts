@@ -126,6 +126,8 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   #beginSeq: number | null = null
   /** Every change up to this `_seq` has been sent or does not concern the client. */
   #sentSeq: number
+  /** The client's position, if its table had never had a row, and it has been sent none. */
+  #blankSeq: number | null = null
   #initial: InitialRows | null = null
   /** The initial rows are too large to hold in memory at once. */
   #isLarge = false
@@ -452,7 +454,12 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       const { table, shape } = before.plan.form
       // All initial batches must have the columns that were announced.
       const isReshaped = this.#initial !== null && JSON.stringify(shape) !== JSON.stringify(plan.form.shape)
-      if (isReshaped || isStale(plan.form, table)) throw tooOld()
+      // A load gives the table a new id. A client that has no rows reads that from its start.
+      const { id, oid } = plan.form.table
+      const followsLoad =
+        id !== table.id && oid === table.oid && this.#blankSeq !== null && this.#view === null
+      if (isReshaped || isStale(plan.form, followsLoad ? { ...table, id } : table)) throw tooOld()
+      if (followsLoad) [this.#sentSeq, this.#beginSeq] = [0, this.host.group.state.tables.lastSeq]
     }
     return this.#reader
   }
@@ -487,6 +494,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     // More changes may have been applied since the read.
     if (tables.lastSeq !== changed.lastSeq || this.#isDeparting) return true
     this.#query = this.#hub.join(reader.plan, this)
+    if (this.#blankSeq !== null) this.#blankSeq = changed.lastSeq
     this.#sink.settled(changed.lastSeq)
     return false
   }
@@ -498,6 +506,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const { plan } = reader
     const { table, shape, matches } = plan.form
     const { tables } = this.host.group.state
+    this.#blankSeq = tables.changesOf(table.id) === 0 ? lastSeq : null
     if (from !== null) {
       if (from > lastSeq || !canResume(reader.plan.form, tables, from)) throw tooOld()
       // No policy has ever applied to root.
@@ -517,6 +526,8 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   /** Q14: the client has all changes up to `knownSeq`, so it may have a row created by then, but no later one. */
   #onRow(reader: LiveQuery, { storageKey, value, isDeletion }: ChangeLogRow, knownSeq: number): void {
     const { seq, born } = isDeletion ? readTombstone(value) : { seq: seqOf(value), born: bornOf(value) }
+    // The rows of a load are older than its commit, and no change may precede the client's position.
+    if (seq <= (this.#blankSeq ?? 0)) throw tooOld()
     const row = isDeletion ? null : reader.project(storageKey, value)
     if (this.#initial !== null && seq <= (this.#beginSeq ?? 0)) {
       if (row !== null) this.#initial.add(row, seq, value.length)
@@ -580,6 +591,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   /** Throws LiveFailure. */
   #send(change: LiveChange): void {
     if (this.#isClosed) return
+    this.#blankSeq = null
     this.#view?.noteChange(change)
     this.#changes++
     this.#updatedMs = Math.floor(this.#owner.meta.host.group.logTimeMs())

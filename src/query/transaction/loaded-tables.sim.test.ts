@@ -74,6 +74,30 @@ test('Q13, P23: a live query sees no staged row, ends at the commit, and then fo
   assert.equal(rowsOf(mirror), run('SELECT * FROM t ORDER BY id'))
 })
 
+test('L13: a load does not end the live queries of its table, unless they have begun after its first rows', () => {
+  const { cluster, run } = setUp()
+  const fill = (table: string): string =>
+    `INSERT INTO ${table} SELECT n, 'new' FROM generate_series(1, ${ROWS}) n`
+  const idOf = (table: string): string => run(`SELECT relfilenode FROM pg_class WHERE relname = '${table}'`)
+  const [early, late, emptied] = [new LiveQueryMirror(), new LiveQueryMirror(), new LiveQueryMirror()]
+  run('CREATE TABLE e (id int PRIMARY KEY, v text)')
+  const id = idOf('e')
+  subscribe(cluster, early, 'SELECT id, v FROM default.e')
+  run(`BEGIN; ${fill('e')}; UPDATE e SET v = 'newer' WHERE id < 3; DELETE FROM e WHERE id = 3`)
+  subscribe(cluster, late, 'SELECT id, v FROM default.e')
+  run("COMMIT; INSERT INTO e VALUES (0, 'later')")
+  assert.notEqual(idOf('e'), id)
+  subscribe(cluster, emptied)
+  run('DELETE FROM t')
+  run(fill('t'))
+  cluster.pass(100)
+  assert.deepEqual([early.error, emptied.error, late.error?.code], [null, null, 'RESUME_TOO_OLD'])
+  assert.deepEqual(
+    [early, emptied].map(rowsOf),
+    ['e', 't'].map((table) => run(`TABLE ${table} ORDER BY id`)),
+  )
+})
+
 for (const first of ['SELECT 1', 'DROP TABLE t; CREATE TABLE t (id int PRIMARY KEY, v text)']) {
   test(`Q14, P23: a copy from just before the commit cannot resume after ${first} and a load`, () => {
     const { cluster, run } = setUp()

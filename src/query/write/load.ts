@@ -1,7 +1,7 @@
 /**
  * Loads (L13): a large INSERT or COPY into an empty table makes that table private and appends its rows, which takes a
  * quarter of the CPU time of a layer. A load is only an optimization. Where it would have to wait for a lock, or would
- * change what the statement or a savepoint does, the rows take the ordinary path through the write set.
+ * change what the statement, a savepoint or a live query does, the rows take the ordinary path.
  */
 
 import { tableLock } from '../../engine/locks/lock-request.ts'
@@ -50,8 +50,9 @@ export function mayBeginLoad(run: TransactionWork, table: TableDefinition): bool
   const { host, call } = run
   const { snapshot, state, schema } = call.transaction
   const { tables, replication } = host.group.state
-  // A snapshot may show rows that have been deleted since.
   if (snapshot !== null || tables.rowsOf(table.id) > 0 || state.writeSet.has(table.id)) return false
+  // A live query that has ever been sent a row could not follow the table to a new id.
+  if (tables.changesOf(table.id) > 0) return false
   if (schema.newest.tableById(table.id)?.version !== table.version || !takesAppends(table)) return false
   if (!mayBePrivate(run, table) || fileColumnsOf(table).length > 0 || sourceRefusal(run, table)) return false
   // The transaction may have unpublished the table, and publish it again.
