@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { FAILURES_MAX } from '../../engine/accounts/commands.ts'
 import { must } from '../../lib/assert.ts'
-import { Passwords } from '../../services/accounts/passwords.ts'
 import type { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually, RawClient } from '../../testing/frontends/frontend-fixture.ts'
+import { withoutSaslPrep } from '../../testing/frontends/typed-passwords.ts'
 import { cancelRequest, exchange, query, SSL_REQUEST, transcript } from '../../testing/postgres/messages.ts'
 import { type PostgresFixture, postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 import { scramLogin } from '../../testing/postgres/scram-client.ts'
@@ -107,9 +107,8 @@ test('a password is normalized, and those that early releases stored as typed ke
     redis.command(...words.map((word) => Buffer.from(word)))
     return redis.replies()
   }
-  const asTyped = t.mock.method(Passwords.prototype, 'makePrepared', Passwords.prototype.make)
-  assert.equal(await send('ACL', 'SETUSER', 'ann', 'resetpass', `>${typed}`), '+OK\r\n')
-  asTyped.mock.restore()
+  const stored = await withoutSaslPrep(t, () => send('ACL', 'SETUSER', 'ann', 'resetpass', `>${typed}`))
+  assert.equal(stored, '+OK\r\n')
   assert.match((await logIn(fixture, 'bob', 'two')).replies, LOGGED_IN)
   assert.equal((await logIn(fixture, 'ann', 'IX')).replies, 'E(28P01)')
   const authorization = `Basic ${Buffer.from(`ann:${typed}`).toString('base64')}`

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, type TestContext, test } from 'node:test'
+import { commandRow, internalCommands } from '../../engine/commands/command-table.ts'
 import { GinWriter } from '../../engine/write-plans/gin-writer.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -37,8 +38,8 @@ class Database extends LocalSession {
 
   /** Returns a function that says whether a commit has been too large for one log entry since this call. */
   watchLayers(t: TestContext): () => boolean {
-    const { mock } = t.mock.method(this.node.executor, 'execute')
-    return () => mock.calls.some(({ arguments: [command] }) => command.spec.name === 'internal|stagelayer')
+    const { mock } = t.mock.method(commandRow(internalCommands.stageLayer.code), 'execute')
+    return () => mock.callCount() > 0
   }
 
   async run(...statements: readonly string[]): Promise<this> {
@@ -155,7 +156,7 @@ const LARGE_WRITES = {
 }
 
 for (const [name, statements] of Object.entries(LARGE_WRITES)) {
-  test(`F19, P23: too many tokens in ${name} make a transaction large`, async () => {
+  test(`F19, P23: a transaction commits although ${name} has too many tokens for one entry`, async () => {
     assert.equal((await Database.with(...statements)).entries.length, 400)
   })
 }
@@ -167,7 +168,8 @@ test('F19: a row counts once in a transaction, and not at all if its indexed val
   for (let from = 1; from < 10; from++) await db.run(`UPDATE t SET a = ${tags(20, from)} WHERE id = 1`)
   assert.equal((await db.run('COMMIT')).entries.length, 400)
   assert.equal(isLarge(), false)
-  assert.match(await db.node.message('DELETE FROM t WHERE n = 1'), /sqlChangedTokens/)
+  await db.run('DELETE FROM t WHERE n = 1')
+  assert.equal(isLarge(), true)
 })
 
 test('F19: a token that an update keeps counts once, but only if the committed row has it', async (t) => {
