@@ -1,4 +1,4 @@
-/** The part of the table of limits (R20) that users do not meet, and that the manual leaves out. */
+/** The limits (R20) that the manual's table leaves out, because users do not meet them or a guide states them. */
 const KiB = 1024
 const MiB = 1024 * KiB
 
@@ -145,4 +145,74 @@ export const internalLimits = {
   relayBatchBytes: 1 * MiB, // M13
   /** How long the reply to a shard's write waits for the delivery of its messages. */
   deliveryWaitMs: 1_000, // M13
+  /** Length of a line in the text protocols (--inline json or plain). */
+  textLineBytes: 16 * MiB + 65 * KiB,
+  /** Memory of a transaction's changes above which they move to a temporary file. */
+  sqlWriteSetBytes: 8 * MiB, // L1
+  /** Subscriptions of one connection to the Sentinel port. */
+  sentinelSubscriptions: 32,
+  /** Pattern subscriptions of all connections to one Sentinel port. Every event is matched against them. */
+  sentinelPatterns: 20_000,
+  /** The length of a channel name or pattern on the Sentinel port. */
+  sentinelChannelBytes: 64,
+  /** Unauthenticated WebSocket connections on one node. */
+  socketStrangers: 1_024,
+  /** Size of an idempotency key, and of the fingerprint of its request. */
+  idempotencyKeyBytes: 255,
+  /** Open HTTP listing cursors on one node. The least recently used is evicted. */
+  listingCursors: 128,
+  /** Size of a PostgreSQL message before the login. */
+  postgresStartupBytes: 10_000,
+  /** How long a query may keep its snapshot while it waits for its client. */
+  sqlPausedMs: 600_000,
+  /** How long the SQL locks of a node's clients outlast the last sign of life from that node. */
+  sqlHolderLeaseMs: 10_000, // P18
+  /** The most that expensive commands can add to that time. */
+  sqlHolderExtensionMs: 60_000, // P18
+  /** How far a replication slot may be behind while disks are full. Beyond that, it is lost. */
+  replicationFullDiskBytes: 64 * MiB,
+  /** Size of the messages of a write that a shard still accepts beyond `outboxBytes`. */
+  outboxSmallBytes: 64 * KiB, // M13
+  /** Size of a shard's undelivered messages at which it refuses those small writes too. */
+  outboxBytesMax: 192 * MiB, // M13
+  /** Idle timeout of a backup. It is long because the backup destination may be slow. */
+  backupIdleMs: 600_000,
+  /** Passwords waiting to be verified or hashed. At the limit, logins are temporarily refused. */
+  passwordWork: 1_000,
+  /** Size of the verified OIDC tokens that a node remembers. Others are verified again. */
+  oidcCacheBytes: 4 * MiB,
+  /** Public keys of one OIDC provider. */
+  oidcKeys: 100,
+  /** Size of an OIDC provider's discovery document, and of its keys. */
+  oidcDocumentBytes: 256 * KiB,
+  /** Time to download both. */
+  oidcDownloadMs: 5_000,
+  /** How long a node uses an OIDC provider's keys before it asks for them again. */
+  oidcKeyAgeMs: 300_000,
+  /** Time that a command waits for a leader. */
+  holdMs: 5_000, // R15
+  /** Pipelined commands in progress on one connection. At the limit, the node stops reading from it. */
+  pipelineCommands: 4_096,
+  /** TLS handshakes in progress on one port. Above the limit, the oldest is closed. */
+  tlsHandshakes: 1_024,
+  /** Replies queued for one client before the node stops reading from it. */
+  replyQueueBytes: 8 * MiB,
+  /** Large HTTP responses waiting for memory on one node. Further requests for them are refused. */
+  httpWaitingAnswers: 1_000,
+  /** HTTP requests on one node that are waiting for memory or for the load to drop. */
+  httpWaitingRequests: 10_000,
+  /** Size of a reply that is stored for retries. */
+  keptReplyBytes: 4 * KiB, // R13
+  /** Characters in the name of a namespace, table, column, index or constraint. `postgres` cuts names at 63 bytes. */
+  sqlNameLength: 64,
+  /** Vectors from which an `hnsw` or `ivfflat` index is trained. Searches among fewer are exact. */
+  sqlTrainedVectors: 20_000, // D35
+  /** Total size of the pending commands on one gateway node. At the limit, its clients are paused. */
+  originBytes: 64 * MiB,
+  /** Total size of long incomplete text protocol lines, and of large PostgreSQL messages and portals, on one node. */
+  textUnfinishedBytes: 128 * MiB,
+  /** Memory for HTTP request bodies on one node. At the limit, uploads over 16 KiB are paused. */
+  httpBodiesBytes: 512 * MiB,
+  /** Output queued for all clients of one node. Above the limit, the client with the most is disconnected. */
+  unsentBytes: 512 * MiB,
 } as const

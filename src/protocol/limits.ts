@@ -35,10 +35,8 @@ export const limits = {
   sqlCommitRows: 20_000, // O16
   /** Rows of a short write, which needs no locks, and of one batch of `wide_statements`. */
   sqlChangedRows: 5_000,
-  /** Total size of the rows that one SQL statement or transaction may change, including keys. */
+  /** Total size of the rows that one command can change, including keys. */
   sqlChangedBytes: 16 * MiB,
-  /** Memory of a transaction's changes above which they move to a temporary file. */
-  sqlWriteSetBytes: 8 * MiB, // L1
   /** Memory of one query. Sorts, groupings and joins spill to disk to stay within it. */
   queryBytes: 64 * MiB,
   /** Permanent tables in a cluster. The role `user` can use half of this limit. */
@@ -51,8 +49,6 @@ export const limits = {
   sqlIndexes: 128,
   /** Encoded size of a row's primary key, or of its indexed columns. */
   sqlKeyBytes: 4 * KiB,
-  /** Characters in the name of a namespace, table, column, index or constraint. `postgres` cuts names at 63 bytes. */
-  sqlNameLength: 64,
   /** Size of a file in a FILE column. */
   uploadedFileBytes: 25 * MiB,
   /** Size of a JSON request body for /v1/batch, /v1/txn and /v1/command. */
@@ -71,8 +67,6 @@ export const limits = {
   requestArguments: 1024 * 1024,
   /** Length of an inline command. */
   inlineBytes: 64 * KiB,
-  /** Length of a line in the text protocols (--inline json or plain). */
-  textLineBytes: 16 * MiB + 65 * KiB,
   /** Total size of the commands queued in one MULTI. */
   multiBytes: 32 * MiB,
   /** Keys watched by one connection. */
@@ -93,8 +87,6 @@ export const limits = {
   waitingKeys: 1_024,
   /** Memory for all blocked clients on one node. */
   waitingBytes: 64 * MiB,
-  /** Size of a reply that is stored for retries. */
-  keptReplyBytes: 4 * KiB, // R13
 
   // # Lua scripts and functions
   /** Scripts cached for EVALSHA. The oldest is evicted. */
@@ -111,11 +103,11 @@ export const limits = {
   functionNameBytes: 256,
   /** Size of a library's source code. */
   libraryBytes: 256 * KiB,
-  /** Size of the source code of all libraries. One FUNCTION RESTORE can compile this much. */
+  /** Size of the source code of all libraries. */
   libraryTotalBytes: 640 * KiB,
   /** Estimated memory of all libraries when they are loaded. */
   libraryMemoryBytes: 96 * MiB,
-  /** CPU cost of the top-level code of all libraries. One unit is about a nanosecond. */
+  /** CPU cost of the top-level code of all libraries. */
   libraryLoadCost: 500_000_000,
 
   // # Subscriptions and live queries
@@ -131,33 +123,25 @@ export const limits = {
   pushSoftMs: 60_000,
   /** Messages or invalidations from one command, multiplied by their receivers on one node. */
   commandDeliveries: 8_000_000,
-  /** Subscriptions of one connection to the Sentinel port. */
-  sentinelSubscriptions: 32,
-  /** Pattern subscriptions of all connections to one Sentinel port. Every event is matched against them. */
-  sentinelPatterns: 20_000,
-  /** The length of a channel name or pattern on the Sentinel port. */
-  sentinelChannelBytes: 64,
   /** Keys that one node tracks for CLIENT TRACKING. The oldest are evicted. */
   trackedKeys: 1_000_000,
-  /** Memory for CLIENT TRACKING on one node. The oldest keys are evicted. A small --memory lowers it. */
+  /** Memory for CLIENT TRACKING on one node. The oldest keys are evicted. */
   trackingBytes: 128 * MiB,
   /** Open watches on one node. */
   watchers: 10_000,
-  /** Recent changes that a node retains for watches. The latest change is always retained. */
+  /** Recent changes that a node retains for watches. */
   watchHistoryBytes: 64 * MiB,
   /** Size of a WebSocket message from a client. */
   socketMessageBytes: 64 * KiB,
   /** Subscriptions on one WebSocket connection. */
   socketSubscriptions: 1_000,
-  /** Unauthenticated WebSocket connections on one node. */
-  socketStrangers: 1_024,
   /** Open live queries on one node. */
   liveQueries: 100_000,
   /** Size of the SQL text of one live query. */
   liveTextBytes: 8 * KiB,
   /** Total size of the SQL text of all open live queries on one node. */
   liveTextsBytes: 32 * MiB,
-  /** Memory for the plans, constants, sets and remembered keys of all open live queries on one node. */
+  /** Memory for all open live queries on one node. */
   livePlansBytes: 256 * MiB,
   /** Rows that a subquery of a policy returns for one live query. */
   liveSetValues: 10_000,
@@ -175,16 +159,14 @@ export const limits = {
   kvReplyBytes: 64 * MiB,
   /** Longest TTL that the HTTP API accepts (100 years). */
   ttlMs: 100 * 365 * 24 * 60 * 60 * 1000,
-  /** Keys attached to one lease. They are all deleted atomically. */
+  /** Keys attached to one lease. */
   leaseKeys: 1_000,
   /** Total size of the key names attached to one lease. */
   leaseKeyBytes: 1 * MiB,
-  /** Shortest lease TTL. A lease must outlast an election. */
+  /** Shortest lease TTL. */
   shortestLeaseMs: 1_000,
   /** Longest lease TTL. */
   longestLeaseMs: 24 * 60 * 60 * 1000,
-  /** Size of an idempotency key, and of the fingerprint of its request. */
-  idempotencyKeyBytes: 255,
   /** Idempotency keys stored in a cluster. The oldest are evicted. */
   idempotencyKeys: 1_000_000,
   /** Total size of the stored idempotency keys and their replies. The oldest are evicted. */
@@ -193,8 +175,6 @@ export const limits = {
   pageKeys: 10_000,
   /** Size of the keys and values in one page of an HTTP listing. A larger item gets its own page. */
   pageBytes: 4 * MiB,
-  /** Open HTTP listing cursors on one node. The least recently used is evicted. */
-  listingCursors: 128,
   /** Idle timeout of a listing cursor. */
   cursorLeaseMs: 60_000,
   /** Read snapshots held open for listings on one node. */
@@ -245,7 +225,7 @@ export const limits = {
   sqlTextLength: 16 * 1024 * 1024,
   /** Length of a row's arrays, composite values and padded strings in COPY. An element counts as 32 more. */
   sqlRowTextLength: 80 * 1024 * 1024,
-  /** Size of a row in a result or in COPY, and of a value in a replication stream. Any row that can be written fits. */
+  /** Size of a row in a result or in COPY, and of a value in a replication stream. */
   sqlOutputRowBytes: 192 * MiB,
   /** Nesting depth of a JSON value in SQL. */
   sqlJsonDepth: 1_000,
@@ -265,11 +245,11 @@ export const limits = {
   sqlMultirangeRanges: 16_384,
   /** Steps that one function call may take on one string. Longer strings are rejected. */
   sqlCallSteps: 64 * MiB,
-  /** The highest cost of a bcrypt hash in `crypt()`. Each step doubles its time. */
+  /** The highest cost of a bcrypt hash in `crypt()`. */
   sqlBcryptCost: 14,
   /** Total size of the matching rows that a SQL write reads or changes when it is applied. */
   sqlFoundBytes: 64 * MiB,
-  /** Memory for the plans, values, sorts and results of all statements on one node. A small --memory lowers it. */
+  /** Memory for the plans, values, sorts and results of all statements on one node. */
   queriesBytes: 256 * MiB,
   /** Temporary files of the queries on one node. Accounts with the role `user` share half of it. */
   sqlTemporaryBytes: 32 * 1024 * MiB,
@@ -277,8 +257,6 @@ export const limits = {
   sqlUserTemporaryBytes: 2 * 1024 * MiB,
 
   // # SQL sessions and transactions
-  /** Size of a PostgreSQL message before the login. */
-  postgresStartupBytes: 10_000,
   /** Length of a parameter or array element of a PostgreSQL client that must be parsed: any but text and bytea. */
   postgresParsedLength: 4 * MiB,
   /** Named portals on one PostgreSQL connection. */
@@ -289,8 +267,6 @@ export const limits = {
   sqlPreparedBytes: 48 * MiB,
   /** Memory for the named prepared statements of all connections of one node. */
   sqlAllPreparedBytes: 256 * MiB,
-  /** How long a query may keep its snapshot while it waits for its client. */
-  sqlPausedMs: 600_000,
   /** Exported snapshots in the cluster. The second half is reserved for administrators and replication slots. */
   exportedSnapshots: 64,
   /** Characters in the names and values of the settings of one SQL session. */
@@ -299,7 +275,7 @@ export const limits = {
   sqlFunctionsLength: 256 * KiB,
   /** Open transactions of the PostgreSQL connections of a node. An account with the role `user` gets a tenth. */
   sqlOpenTransactions: 5_000,
-  /** Memory for the transactions, lock waits, cursors, channels and settings of a node. A small --memory lowers it. */
+  /** Memory for the transactions, lock waits, cursors, channels and settings of a node. */
   sqlTransactionsBytes: 256 * MiB,
   /** The same for one account with the role `user`. These accounts share three quarters of the node's. */
   sqlUserTransactionsBytes: 32 * MiB,
@@ -309,8 +285,6 @@ export const limits = {
   sqlRowTokens: 100_000, // F19
   /** GIN tokens of the old and new rows of one SQL statement or transaction, unless it becomes a large transaction. */
   sqlChangedTokens: 400_000, // F19
-  /** Vectors from which an `hnsw` or `ivfflat` index is trained. Searches among fewer are exact. */
-  sqlTrainedVectors: 20_000, // D35
   /** Size of the definitions that one transaction replaces, and of the audit records of its schema changes. */
   sqlTransactionSchemaBytes: 4 * MiB,
   /** Connections and HTTP requests in the cluster that hold SQL locks or wait for one. */
@@ -323,10 +297,6 @@ export const limits = {
   sqlUserLockBytes: MiB, // P13
   /** Size of all SQL locks at which holders of many locks take turns. `user` accounts without CONNECT share 75%. */
   sqlLockTableBytes: 16 * MiB, // P13
-  /** How long the SQL locks of a node's clients outlast the last sign of life from that node. */
-  sqlHolderLeaseMs: 10_000, // P18
-  /** The most that expensive commands can add to that time. */
-  sqlHolderExtensionMs: 60_000, // P18
 
   // # SQL schema
   /** Databases, roles, and permanent views, sequences, types, functions and procedures in a cluster. */
@@ -383,11 +353,9 @@ export const limits = {
   replicationSlots: 64,
   /** The logical messages of one transaction, or one outside it, with 32 bytes for each in addition to its text. */
   replicationMessageBytes: 1 * MiB,
-  /** How far a replication slot may be behind while disks are full. Beyond that, it is lost. */
-  replicationFullDiskBytes: 64 * MiB,
   /** Partitions of a topic. */
   topicPartitions: 256,
-  /** Topics that one table feeds with one kind of change. Each gets its own copy of a changed row. */
+  /** Topics that one table feeds with one kind of change. */
   tableTopics: 16,
   /** Size of the payload of a topic's message. */
   topicPayloadBytes: 8 * MiB,
@@ -409,16 +377,10 @@ export const limits = {
   topicPolls: 10_000,
   /** Size of the topic messages, notifications and audit records that one shard holds for the meta group. */
   outboxBytes: 64 * MiB, // M13
-  /** Size of the messages of a write that a shard still accepts beyond `outboxBytes`. */
-  outboxSmallBytes: 64 * KiB, // M13
-  /** Size of a shard's undelivered messages at which it refuses those small writes too. */
-  outboxBytesMax: 192 * MiB, // M13
 
   // # Backups and exports
   /** Concurrent backups from one node. */
   openBackups: 4,
-  /** Idle timeout of a backup. It is long because the backup destination may be slow. */
-  backupIdleMs: 600_000,
   /** Log that the leader retains until it is archived. Above the limit, it is dropped and a new backup is taken. */
   backupLogBytes: 512 * MiB,
   /** Unfinished BACKUP DATABASE jobs in a cluster. */
@@ -429,15 +391,15 @@ export const limits = {
   storages: 1_000,
   /** How long the job and the archive of EXPORT USER DATA are kept after the job has ended. */
   userExportMs: 24 * 60 * 60 * 1_000,
-  /** Jobs of EXPORT USER DATA that have not expired, for one user. Only the newest completed one keeps its archive. */
+  /** Jobs of EXPORT USER DATA that have not expired, for one user. */
   userExports: 5,
   /** Jobs of EXPORT USER DATA that have not expired, in a cluster. */
   clusterExports: 1_000,
   /** The size of one archive of EXPORT USER DATA. */
   userExportBytes: 1024 * MiB,
-  /** Parquet files and uploaded files in one archive of EXPORT USER DATA. Each takes 1.3 KB of the leader's memory. */
+  /** Parquet files and uploaded files in one archive of EXPORT USER DATA. */
   userExportEntries: 20_000,
-  /** The total size of the archives of EXPORT USER DATA. A node may store all of them. */
+  /** The total size of the archives of EXPORT USER DATA. */
   clusterExportBytes: 8 * 1024 * MiB,
 
   // # Accounts
@@ -445,22 +407,10 @@ export const limits = {
   aclBytes: 16 * KiB,
   /** Passwords of one account. */
   accountPasswords: 16,
-  /** Iterations of a SCRAM verifier that a client supplies. A node repeats them for each password that it checks. */
+  /** Iterations of a SCRAM verifier that a client supplies. */
   scramIterations: 100_000,
-  /** Passwords waiting to be verified or hashed. At the limit, logins are temporarily refused. */
-  passwordWork: 1_000,
   /** Size of a token of an OIDC provider. */
   oidcTokenBytes: 12 * KiB,
-  /** Size of the verified OIDC tokens that a node remembers. Others are verified again. */
-  oidcCacheBytes: 4 * MiB,
-  /** Public keys of one OIDC provider. */
-  oidcKeys: 100,
-  /** Size of an OIDC provider's discovery document, and of its keys. */
-  oidcDocumentBytes: 256 * KiB,
-  /** Time to download both. */
-  oidcDownloadMs: 5_000,
-  /** How long a node uses an OIDC provider's keys before it asks for them again. */
-  oidcKeyAgeMs: 300_000,
   /** How long it keeps using them if the provider does not answer. */
   oidcOutageMs: 86_400_000,
   /** Audit log records, counted separately for administrators and other users. The oldest are deleted. */
@@ -473,36 +423,16 @@ export const limits = {
   auditUserBytes: 640 * KiB,
 
   // # Connections and their memory
-  /** Time that a command waits for a leader. */
-  holdMs: 5_000, // R15
-  /** Pipelined commands in progress on one connection. At the limit, the node stops reading from it. */
-  pipelineCommands: 4_096,
   /** Incoming peer connections, authenticated or not. Further connections are closed. */
   peerConnections: 256,
-  /** TLS handshakes in progress on one port. Above the limit, the oldest is closed. */
-  tlsHandshakes: 1_024,
   /** Memory for the requests and replies of all clients on one node. */
   clientBytes: 1024 * MiB,
-  /** Total size of the pending commands on one gateway node. At the limit, its clients are paused. */
-  originBytes: 64 * MiB,
-  /** Total size of long incomplete text protocol lines, and of large PostgreSQL messages and portals, on one node. */
-  textUnfinishedBytes: 128 * MiB,
-  /** Replies queued for one client before the node stops reading from it. */
-  replyQueueBytes: 8 * MiB,
   /** Replies queued for one client before it is disconnected. */
   replyQueueBytesMax: 256 * MiB,
-  /** Output queued for all clients of one node. Above the limit, the client with the most is disconnected. */
-  unsentBytes: 512 * MiB,
-  /** Memory for HTTP request bodies on one node. At the limit, uploads over 16 KiB are paused. */
-  httpBodiesBytes: 512 * MiB,
   /** Memory for large HTTP responses and watch events that clients have not read yet, on one node. */
   httpReplyBytes: 192 * MiB,
   /** Memory for HTTP responses of 16 KiB to 256 KiB that clients have not read yet, on one node. */
   httpSmallReplyBytes: 64 * MiB,
-  /** Large HTTP responses waiting for memory on one node. Further requests for them are refused. */
-  httpWaitingAnswers: 1_000,
-  /** HTTP requests on one node that are waiting for memory or for the load to drop. */
-  httpWaitingRequests: 10_000,
   /** Entries in the slow log of one node, regardless of slowlog-max-len. */
   slowLogEntries: 10_000,
 

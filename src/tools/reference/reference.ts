@@ -85,6 +85,9 @@ function shortValue(wanted: string): string {
     .replace(/^(?:a size|a duration|an integer) from (\S+ to [^\s,]+)(?:, e\.g\. .*)?$/, '$1')
     .replace(/^(host:port), e\.g\. .*/, '$1')
     .replace(/^one of /, '')
+    .replace(/^values of at most 255 characters, separated by commas$/, 'a list')
+    .replace(/^(name=host:port pairs) with .*(, or dns:.*)/, '$1$2')
+    .replace(/^a size in Redis' units.*/, "a size in Redis' units")
 }
 
 /** One section per runnable subcommand. Command groups get none. */
@@ -209,6 +212,9 @@ function metricsSections(): string {
 }
 
 function section({ title, families }: FamilyGroup): string {
+  // redis_exporter documents its own series, so the page has only their names and what differs.
+  if (families.every(({ name }) => name.startsWith('redis_')))
+    return `## ${title}\n\n${families.map(({ name }) => code(name)).join(' ')}`
   const rows = families.map(({ name, labels, type, help }) => [
     code(labels.length === 0 ? name : `${name}{${labels.join(',')}}`),
     type,
