@@ -285,7 +285,7 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     { twoHolders: /an undetected deadlock/, planAlwaysRetried: /Livelock/ },
   ),
   ...inNodes(
-    { ...TRANSACTIONS, transactionMix: 'loads', nodes: 1, faultyMs: 300 },
+    { ...TRANSACTIONS, transactionMix: 'migrations', nodes: 1, faultyMs: 300 },
     {
       stagedRecordsKept: /belongs to no table/,
       lastStagingSkipped: /Lost update|Part of a load|lists have|wrong row count/,
