@@ -241,13 +241,13 @@ describe('F16: outside a transaction', { timeout: 60_000 }, () => {
       else assert.deepEqual([await client.run(INDEXES), node.hiddenColumns], ['', 0])
     })
 
-  test('it starts again if a load has copied the table', async () => {
+  test('it starts again if the table has got a new id', async () => {
     const { node, client } = await setUp()
     restoreLimits()
     const { id } = node.table('t')
     const finish = await node.begin('CREATE INDEX CONCURRENTLY i ON t (f(n))')
     const load = 'INSERT INTO t SELECT n FROM generate_series(100, 5200) n'
-    assert.equal(await client.run('BEGIN', load, 'COMMIT'), '')
+    assert.equal(await client.run('BEGIN', 'TRUNCATE t', load, 'COMMIT'), '')
     assert.notEqual(node.table('t').id, id)
     assert.equal(await finish(), '')
     await client.verify()
