@@ -84,31 +84,33 @@ test('O16: a COPY of many values adds them to a table with rows in place', async
   )
 })
 
-test('P23: an error late in a large COPY names its line, and leaves nothing', async (t) => {
-  t.after(withoutLargeCommits())
-  const client = await withTable(
-    t,
-    `CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p VALUES (1);
-     CREATE TABLE t (id int PRIMARY KEY, u varchar(4) UNIQUE, p int NOT NULL REFERENCES p, up int REFERENCES t)`,
-  )
-  const good = lines(MANY, (n) => `${n},${n},1,${MANY + 1 - n}`)
-  for (const [line, code, context] of [
-    ['x,a,1,', '22P02', 'COPY t, line 8001, column id: "x"'],
-    ['9000,abcde,1,', '22001', 'COPY t, line 8001, column u: "abcde"'],
-    ['9000,a', '22P04', 'COPY t, line 8001: "9000,a"'],
-    ['7,a,1,', '23505', 'COPY t, line 8001'],
-    ['9000,7,1,', '23505', 'COPY t, line 8001'],
-    ['9000,a,,', '23502', 'COPY t, line 8001'],
-    ['9000,a,2,', '23503', 'COPY t, line 8001'],
-    ['9000,a,1,9001', '23503', undefined],
-  ]) {
-    const { C, W } = await errorOf(client, COPY, good, copyData(`${line}\n`), COPY_DONE)
-    assert.deepEqual([C, W], [code, context], line)
-  }
-  assert.equal(await exchange(client, COPY, good, wireMessage('f', 'no')), 'G E(57014) Z')
-  assert.equal(await rowOf(client, 'SELECT count(*), count(u) FROM t'), '0,0')
-  assert.equal(await exchange(client, COPY, good, COPY_DONE), `G C(COPY ${MANY}) Z`)
-})
+// A key of a table to itself rules out a load. Keys are then checked at the end, as in PostgreSQL.
+for (const ownKey of ['', 'REFERENCES t'])
+  test(`P23: an error late in a large COPY names its line, and leaves nothing ${ownKey}`, async (t) => {
+    t.after(withoutLargeCommits())
+    const client = await withTable(
+      t,
+      `CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p VALUES (1);
+     CREATE TABLE t (id int PRIMARY KEY, u varchar(4) UNIQUE, p int NOT NULL REFERENCES p, up int ${ownKey})`,
+    )
+    const good = lines(MANY, (n) => `${n},${n},1,${MANY + 1 - n}`)
+    for (const [line, code, context] of [
+      ['x,a,1,', '22P02', 'COPY t, line 8001, column id: "x"'],
+      ['9000,abcde,1,', '22001', 'COPY t, line 8001, column u: "abcde"'],
+      ['9000,a', '22P04', 'COPY t, line 8001: "9000,a"'],
+      ['7,a,1,', '23505', 'COPY t, line 8001'],
+      ['9000,7,1,', '23505', 'COPY t, line 8001'],
+      ['9000,a,,', '23502', 'COPY t, line 8001'],
+      ['9000,a,2,', '23503', ownKey ? undefined : 'COPY t, line 8001'],
+      ...(ownKey ? [['9000,a,1,9001', '23503', undefined]] : []),
+    ]) {
+      const { C, W } = await errorOf(client, COPY, good, copyData(`${line}\n`), COPY_DONE)
+      assert.deepEqual([C, W], [code, context], line)
+    }
+    assert.equal(await exchange(client, COPY, good, wireMessage('f', 'no')), 'G E(57014) Z')
+    assert.equal(await rowOf(client, 'SELECT count(*), count(u) FROM t'), '0,0')
+    assert.equal(await exchange(client, COPY, good, COPY_DONE), `G C(COPY ${MANY}) Z`)
+  })
 
 test('P23: a COPY of few rows that runs out of locks continues without them', async (t) => {
   const columns = Array.from({ length: 20 }, (_, at) => `c${at} int UNIQUE`)

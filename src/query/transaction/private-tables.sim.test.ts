@@ -37,7 +37,8 @@ interface Load {
 }
 
 const CONTENT = `
-  SELECT (SELECT count(*) || ' ' || coalesce(sum(v), 0) FROM t WHERE v >= 0), (SELECT count(*) || ' ' || coalesce(sum(id), 0) FROM u),
+  SELECT (SELECT count(*) || ' ' || coalesce(sum(v), 0) FROM t WHERE v >= 0),
+    (SELECT count(*) || ' ' || coalesce(sum(id), 0) FROM u),
     (SELECT string_agg(indexname, ' ' ORDER BY indexname) FROM pg_indexes WHERE tablename = 't')`
 
 const LOADS: Record<string, Load> = {

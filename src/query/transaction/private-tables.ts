@@ -5,7 +5,7 @@
  *   load or rewrite ──────────────────────► `stage` commands ──► store, under the private id
  *   any other write ──► write set ──► at the commit, or before the next load ──┘
  *
- * Staging cannot be undone, except by giving up the id. It therefore waits for the commit while a savepoint has that id.
+ * Staging cannot be undone, except by giving up the id. It waits for the commit while a savepoint has that id.
  */
 
 import { errorOfAnyResult, StatementFailure } from '../../api/command-error.ts'

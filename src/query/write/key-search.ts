@@ -1,6 +1,6 @@
 /**
  * Searches for the inputs of a write plan: the keys of the rows that it matches, or the rows of its INSERT … SELECT.
- * After a long scan, a key search repeatedly reads what has changed, until so little remains that apply can evaluate it.
+ * After a long scan, a key search repeatedly reads what has changed, until apply can evaluate the little that remains.
  */
 
 import { StatementFailure } from '../../api/command-error.ts'

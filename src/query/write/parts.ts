@@ -95,7 +95,7 @@ export function commitsBatches({ transaction, session }: StatementCall): boolean
 }
 
 /**
- * Whether a transaction can do all that the command could. It has no final `_seq` to show. It can also run out of locks,
+ * Whether a transaction can do all that the command could. It has no final `_seq` to show. It can also lack locks,
  * because its role may lock only the tables that it may write, whereas foreign keys lock rows in others too.
  */
 export function mayLockRows(call: StatementCall, { table, uses, lockedByKeys }: PreparedWrite): boolean {

@@ -11,6 +11,7 @@ import { dueRange } from '../../engine/owners/retention-queue.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { must } from '../../lib/assert.ts'
 import { readU64 } from '../../lib/bytes.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { newTable } from '../../sql/ddl/create-table.ts'
 import { requestedKind } from '../../sql/ddl/options.ts'
@@ -184,8 +185,10 @@ export class SqlEngine {
   }
 
   send(writePlans: readonly WritePlan[], isKept = true, owner = this.owner): WriteOutcome {
+    // As the gateway sends a short write.
+    const isBounded = this.engine.engineLevel >= RELEASE_19_LEVEL
     const args = [
-      encodeHeader({ isKept, rowsFor: 0, nowMs: 0, user: 'root', owner }),
+      encodeHeader({ isKept, rowsFor: 0, nowMs: 0, user: 'root', owner, isBounded }),
       ...writePlans.flatMap(encodeWritePlan),
     ]
     const reply = this.write(writePlanCommands.changeRows.code, args)

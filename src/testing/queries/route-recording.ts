@@ -1,6 +1,6 @@
 /**
  * The route recording: what the gateway proposes for the writes in routes-*.sql. Each line of a script is one message,
- * which every client sends to a node of its own. The lines after it have the clients' answers and the proposed commands.
+ * which every client sends to a node of its own. The lines after it have the answers and the proposed commands.
  */
 
 import { readFileSync } from 'node:fs'
