@@ -60,7 +60,7 @@ import {
   needsFewerKeys,
 } from './transaction/obstacles.ts'
 import { AttemptMark, inTransaction } from './transaction/scope.ts'
-import { checkReturnsNoSeq } from './transaction/state/provisional-seq.ts'
+import { checkReturnsNoSeq, returnsSeq } from './transaction/state/provisional-seq.ts'
 import { batchesTriggers, insertsInBatches, runBatchedInsert, runBatchedWrite } from './write/batches.ts'
 import { sendCommand, sendTransaction } from './write/command.ts'
 import { CommandFit, drawsAtGateway, suitsOperators, writesUntilCommit } from './write/command-fit.ts'
@@ -309,10 +309,9 @@ function needsOperators(call: StatementCall, plan: PreparedWrite): boolean {
   // Replicas fire no triggers. A local run can fire those that follow the write, and a batch all of them.
   if (uses.triggers && (commitsBatches(call) ? !batchesTriggers(call, plan) : afterEvent === undefined))
     return true
-  // If its rows turned out to be too many, operators would skip the values that the write plan has drawn.
-  const body = computed?.select.query.body
-  const drawsForAnyRows = drawsAtGateway(plan) && body?.kind === 'select' && body.from !== null
-  return drawsForAnyRows && (call.transaction === null ? mayLockRows(call, plan) : !uses.rowVersions)
+  // If its rows turned out to be too many, operators would repeat the side effects of its query.
+  const mayRepeat = computed?.isOneRow === false && Boolean(uses.sequences || uses.sideEffects)
+  return mayRepeat && (call.transaction === null ? mayLockRows(call, plan) : !uses.rowVersions)
 }
 
 function mayBeCommand(call: StatementCall, plan: PreparedWrite): boolean {
@@ -345,8 +344,11 @@ function givesWay(call: StatementCall, plan: PreparedWrite | null, thrown: unkno
   if (error === undefined || call.record?.isChecked) return false
   // Rows that policies hide count toward the limits of a write plan.
   if (plan?.uses.securedTables && (isSizeError(error) || needsFewerKeys(error))) return true
+  // A write set has no final `_seq` to return, so such a statement keeps the limits of a command.
+  const needsFinalSeq =
+    plan !== null && call.transaction === null && !call.executor.isInBlock && returnsSeq(plan)
   const mayGrow = mayBeLarge(call, plan?.table) || (plan?.verb === 'insert' && commitsBatches(call))
-  return isOfWritePlan(error) || fitsInBatches(error, mayGrow)
+  return isOfWritePlan(error) || (!needsFinalSeq && fitsInBatches(error, mayGrow))
 }
 
 /** The work of a write plan in a transaction. That may repeat it, and it then goes on with the operators. */

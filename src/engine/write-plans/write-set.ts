@@ -171,10 +171,9 @@ export class WriteSet {
     return [...this.#tables.keys()].filter((table) => this.isPrivate(table))
   }
 
-  /** With `isPrivate`, it counts only the private tables, or only the others. */
-  total(measure: WriteMeasure, isPrivate?: boolean): number {
+  total(measure: WriteMeasure, countsPrivate = true): number {
     let sum = 0
-    for (const writes of this.#tables.values()) if (isPrivate !== !writes.isPrivate) sum += writes[measure]
+    for (const writes of this.#tables.values()) if (countsPrivate || !writes.isPrivate) sum += writes[measure]
     return sum
   }
 

@@ -1,7 +1,7 @@
 /**
  * Background builds (D33): indexes that no statement has asked for. A gateway node proposes one as a pending change,
  * and the leader's job fills it (Q18). It yields to users: it waits only briefly for the table's lock, and whoever
- * would have to wait for the job cancels it instead (write-sets/table-wait.ts).
+ * would have to wait for the job cancels it instead (transaction/table-wait.ts).
  */
 
 import { actorOf } from '../../api/actor.ts'

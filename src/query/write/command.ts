@@ -320,6 +320,8 @@ function encodedSizeOf(values: readonly Value[]): number {
 
 /** About what the locks of a row and of one of its unique keys count. */
 const ROW_LOCK_BYTES = 400
+/** Of the locks of an account with the role `user`. Its other writes need theirs meanwhile, and keys can be long. */
+const USER_LOCK_SHARE = 1 / 8
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 /** The dedupe table may also have dropped an error. Only a stored answer proves that the write succeeded. */
 const REPLY_LOST: StatementError = { kind: 'cluster', code: 'REPLY_NOT_KEPT', detail: '', effect: 'unknown' }
@@ -382,7 +384,7 @@ function* sendInTurn(host: QueryHost, call: StatementCall, batch: WritePlanBatch
   // No write comes back from a transaction, so its locks must fit, unless it would fail as a command anyway.
   const lockable = hasServiceLimits(call.actor)
     ? limits.sqlChangedRows
-    : limits.sqlUserLockBytes / ROW_LOCK_BYTES
+    : (USER_LOCK_SHARE * limits.sqlUserLockBytes) / ROW_LOCK_BYTES
   if (prefersOperators && batch.suitsOperators && (rows <= lockable || triedCost > limits.commandCost))
     throw new ExpensiveExpressions()
   if (batch.isBounded && (rows > limits.sqlChangedRows || triedCost > limits.sqlLayerCost))

@@ -108,6 +108,20 @@ test('Q21: a write that cannot have the locks of a query, or that returns _seq, 
   assert.equal(node.executor.engine.locks.stats.holders, 0)
 })
 
+test('Q21: the concurrent writes of an account with few locks do not run out of them', async (t) => {
+  t.after(lowerLimits({ sqlUserLockBytes: 400 * ROWS }))
+  const { node } = new LocalSession()
+  await node.rows("CREATE USER ann WITH PASSWORD 'secret-1'")
+  const principal = await node.principalOf('ann')
+  const tables = ['a', 'b', 'c', 'd']
+  for (const table of tables) {
+    await node.rows(`CREATE USER TABLE ${table} (id text PRIMARY KEY, s text, n int)`)
+    await node.rowsAs(principal, `INSERT INTO ${table} ${FILL.replace('id,', "repeat('k', 50) || id,")}`)
+  }
+  const updates = tables.map((table) => node.message(`UPDATE ${table} SET n = n + ${SLOW}`, principal))
+  assert.deepEqual(await Promise.all(updates), Array(4).fill('changed'))
+})
+
 test('Q21: a query that has run before the estimate does not run again', async () => {
   const session = await open()
   const upsert = (id: string, n: string): string =>

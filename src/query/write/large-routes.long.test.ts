@@ -7,13 +7,17 @@ import { clusterError } from '../../api/sql.ts'
 import { Rows } from '../../engine/state/rows.ts'
 import { KeyLookups } from '../../engine/write-plans/key-lookups.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
+import { checkAllTables } from '../../testing/engine/table-invariants.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { intercept } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
 import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 import { fieldsOf } from '../../testing/postgres/wire-client.ts'
+import type { RowList } from '../../testing/queries/sql-node.ts'
 import { Holder } from '../locks/holder.ts'
+import { PausedQueries } from '../runtime/paused-queries.ts'
+import { TableAppender } from '../transaction/table-appender.ts'
 
 after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 100, sqlHolderLocks: 200 }))
 
@@ -424,5 +428,86 @@ test('both dialects change as many rows, for each kind of account', async () => 
     const writes = [fill(1, 100), 'UPDATE own SET v = 1', fill(101, 300), fill(301, 301), 'DELETE FROM own']
     assert.deepEqual(await countsOf({}, ...writes), [100, 100, 200, 1, 301], dialect)
     assert.deepEqual(await countsOf({ principal }, ...writes), [100, 100, '54000', 1, '54000'], dialect)
+  }
+})
+
+test('L4: the query of an INSERT has its side effects once, wherever its many rows come from', async () => {
+  const [a] = await open('CREATE TABLE u (n bigint); INSERT INTO u VALUES (0); CREATE SEQUENCE s')
+  const drawing = [
+    "SELECT nextval('s') + 0 * generate_series(1, 70)",
+    "SELECT nextval('s') FROM generate_series(1, 70) UNION ALL SELECT 0",
+  ]
+  const locking = 'INSERT INTO u SELECT pg_try_advisory_lock(id)::int FROM t WHERE id <= 70'
+  for (const first of ['SELECT', 'BEGIN']) {
+    await run(a, first)
+    for (const query of drawing) {
+      const insert = `INSERT INTO u ${query}`
+      assert.equal(await run(a, "SELECT setval('s', 1)", insert, "SELECT currval('s')"), '71', query)
+    }
+    assert.equal(await run(a, locking, 'SELECT pg_advisory_unlock(1), pg_advisory_unlock(1)'), 't,f')
+    await run(a, 'SELECT pg_advisory_unlock_all()', 'COMMIT')
+  }
+})
+
+test('L4: a write that returns `_seq` has the final one, or is refused', async () => {
+  for (const dialect of ['classic', 'postgres'] as const) {
+    const [{ node }] = await open()
+    const nullsOf = async (text: string): Promise<unknown> => {
+      const { results, error } = await node.answer(`${text} RETURNING _seq`, [], {}, { dialect })
+      if (error !== null) return error.kind === 'sql' && error.failure.form.state
+      assert.ok(results[0]?.kind === 'changed' && results[0].returned !== null)
+      return (results[0].returned.sink as RowList).rows.filter(([seq]) => seq === null).length
+    }
+    const listed = (first: number, length: number): string =>
+      `INSERT INTO t (id) VALUES ${Array.from({ length }, (_none, at) => `(${first + at})`)}`
+    assert.equal(await nullsOf('UPDATE t SET v = 1 WHERE id <= 100'), 0)
+    assert.equal(await nullsOf('UPDATE t SET v = 2'), '54000')
+    assert.equal(await nullsOf(listed(1_000, 100)), 0)
+    assert.equal(await nullsOf(listed(2_000, 101)), '54000')
+    assert.deepEqual(await node.rows('SELECT count(*), sum(v) FROM t'), [[400, 100]])
+  }
+})
+
+test('L13: a load whose query loses its snapshot starts again, and leaves nothing of its first attempt', async (t) => {
+  const [a] = await open('CREATE TABLE e (id int, v int); CREATE INDEX ON e (id)')
+  const sends = t.mock.method(TableAppender.prototype, 'send')
+  let isEvicted = false
+  t.after(
+    intercept(PausedQueries.prototype, 'waitFor', ({ original }, work, release, principal) => {
+      if (sends.mock.callCount() === 3 && !isEvicted) {
+        isEvicted = true
+        release?.()
+      }
+      return original(work, release, principal)
+    }),
+  )
+  const source = 'SELECT t.id, (SELECT v FROM t o WHERE o.id = t.id + n) FROM t, generate_series(0, 9) n'
+  assert.equal(await run(a, `INSERT INTO e ${source}`, 'SELECT count(*) FROM e WHERE id > 0'), '3000')
+  assert.equal(new Set(sends.mock.calls.map((call) => call.this)).size, 2)
+  const { store, engine } = a.node.executor
+  checkAllTables(store.range('', '\xff', Number.POSITIVE_INFINITY, 0), engine.tables)
+  assert.equal(engine.locks.stats.holders, 0)
+})
+
+test('L2: a large update in classic may move keys, and leave other rows as they are', async () => {
+  const [a] = await open('UPDATE t SET v = id; CREATE UNIQUE INDEX ON t (v)')
+  const moved = (column: string): string => `CASE WHEN id % 7 = 0 THEN ${column} ELSE ${column} + 7 END`
+  for (const column of ['v', 'id']) {
+    const { results, error } = await a.node.answer(`UPDATE t SET ${column} = ${moved(column)}`)
+    assert.deepEqual([error, results[0]?.kind === 'changed' && results[0].count], [null, 258])
+  }
+  assert.equal(await run(a, 'SELECT count(*), sum(id), sum(v) FROM t'), '300,46956,46956')
+})
+
+test('L2: a large update in classic returns an unchanged row once, although its join repeats it', async () => {
+  const [a] = await open(
+    'CREATE TABLE p (id int PRIMARY KEY, v int) PARTITION BY HASH (id)',
+    'CREATE TABLE p0 PARTITION OF p FOR VALUES WITH (MODULUS 1, REMAINDER 0); INSERT INTO p TABLE t',
+  )
+  const twice = '(SELECT id AS k FROM t UNION ALL SELECT id FROM t) twice'
+  for (const table of ['p', 't']) {
+    const text = `UPDATE ${table} SET v = id % 2 FROM ${twice} WHERE k = id RETURNING id`
+    const [result] = (await a.node.answer(text)).results
+    assert.deepEqual(result?.kind === 'changed' && [result.count, result.returned?.count], [150, 300], table)
   }
 })

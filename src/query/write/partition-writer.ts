@@ -315,6 +315,7 @@ export class PartitionWriter {
     const { conflict } = write
     const own: RowOperation = {
       verb: write.verb,
+      isJoined: write.isJoined === true,
       table: withoutStatementTriggers(partition),
       forms:
         write.verb === 'insert' ? [wholeRow(write.table, partition, idOf)] : write.forms.map(inPartition),

@@ -23,6 +23,9 @@ import { checkCanceled, planTables, spillIfDue } from '../transaction/work.ts'
 import { lock, unlessBusy } from '../waits.ts'
 import { ChangeSpace, ROW_BYTES, WRITTEN_ROWS } from './pending-changes.ts'
 
+/** The memory of a key in a set, apart from its bytes. */
+const KEY_BYTES = 80
+
 export type PlanWork<T> = (tables: WritePlanTables, frame: EvalFrame) => T
 
 /** Runs `work` locally, with the clock of the statement, which has passed a read barrier or is about to. */
@@ -127,6 +130,9 @@ export class StatementRuns {
 export class WrittenRows {
   /** The storage keys of the current batch. As in PostgreSQL, one statement writes a row only once. */
   readonly keys = new Set<ByteString>()
+  /** The rows that `classic` has left as they were. They have no new `_seq` by which later batches could know them. */
+  readonly #unchanged = new Set<ByteString>()
+  #unchangedBytes = 0
   readonly #transaction: Transaction
   /** The last numbers before the statement, before its current batch, and of its last run. */
   #beforeStatement = 0
@@ -148,7 +154,16 @@ export class WrittenRows {
   }
 
   get heldBytes(): number {
-    return 8 * this.#nested.length
+    return 8 * this.#nested.length + this.#unchangedBytes
+  }
+
+  addUnchanged(key: ByteString): void {
+    this.#unchanged.add(key)
+    this.#unchangedBytes += KEY_BYTES + key.length
+  }
+
+  isUnchanged(key: ByteString): boolean {
+    return this.#unchanged.has(key)
   }
 
   /** Whether a nested statement may have written any row. */
@@ -166,6 +181,8 @@ export class WrittenRows {
     this.#beforeStatement = this.#beforeBatch
     this.#hasNested = false
     this.#nested = []
+    this.#unchanged.clear()
+    this.#unchangedBytes = 0
     this.#isPastFirstBatch = false
   }
 

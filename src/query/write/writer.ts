@@ -245,7 +245,7 @@ export class TransactionWriter {
 
   /** F7: as in PostgreSQL, a locking clause skips a row that a nested statement has changed, and a write fails. */
   readonly #isUnwritten = (table: TableDefinition, key: ByteString, given?: RowOperation): boolean => {
-    if (this.runs.written.keys.has(key)) return false
+    if (this.runs.written.keys.has(key) || this.runs.written.isUnchanged(key)) return false
     if (!this.runs.written.hasNestedChange(key)) return true
     const write = given ?? this.#changing.get(table.id)
     if (write === undefined) return false
@@ -472,13 +472,17 @@ export class TransactionWriter {
     })
     const { changed, returned, replaced = returned } = effect
     this.count(write, changed.length)
-    if (takenOut !== undefined)
-      runs.changes.add(
-        takenOut,
-        replaced.map((before, i) => ({ before, after: returned[i] as ReturnedRow })),
-      )
+    if (takenOut !== undefined) {
+      // `classic` leaves a row in place if its values stay the same.
+      const moved = replaced
+        .map((before, i) => ({ before, after: returned[i] as ReturnedRow }))
+        .filter(({ before, after }) => after !== before)
+      if (moved.length > 0) runs.changes.add(takenOut, moved)
+    }
     const written = new Map<ByteString, Tuple>()
     const isNeeded = this.returnsRows || oldRows !== undefined
+    // Only RETURNING and triggers would show that a join has repeated a row that stays the same.
+    const showsRepeats = write.verb === 'update' && write.isJoined && (isNeeded || table.triggers?.length)
     for (const [i, row] of replaced.entries()) {
       const key = prefix + row.key
       oldRows?.set(key, runs.kept(table, row))
@@ -486,6 +490,7 @@ export class TransactionWriter {
       if (!isNeeded) runs.memory.take(ROW_BYTES + key.length, WRITTEN_ROWS)
       written.set(key, isNeeded ? runs.kept(table, after) : NO_ROW)
       runs.written.keys.add(key)
+      if (showsRepeats && after === row) runs.written.addUnchanged(key)
       // The new key of a row that is taken out may still be that of a later one.
       if (after.key !== row.key && takenOut === undefined) runs.written.keys.add(prefix + after.key)
     }

@@ -52,7 +52,7 @@ function changeBlock({
   const left = viewRows ?? target
   const from: Source = joined === null ? left : { kind: 'join', type: 'inner', left, right: joined, on: [] }
   const block = { ...blockOver(from, []), where: where === null ? [] : conjunctsOf(where) }
-  const write = { verb, table, relation, ...assigned(assignments), conflict: null }
+  const write = { verb, table, relation, ...assigned(assignments), conflict: null, isJoined: joined !== null }
   if (viewRows !== undefined) {
     // No row is locked, so the old one follows the new values.
     const oldRow = table.columns.map(({ id, type }) => columnAt(type, columnNumber(target.relation, id)))

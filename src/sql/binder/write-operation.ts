@@ -28,6 +28,8 @@ export interface WriteOperation extends NewValues {
   readonly relation: number
   readonly versions?: RowVersionRelations | undefined
   readonly conflict: ConflictOperation | null
+  /** It has FROM or USING, so its input may repeat a row. */
+  readonly isJoined?: boolean
   /** Present if the table's policies apply. */
   readonly checks?: WriteChecks | undefined
   /** Present if the statement names a view. */
@@ -57,7 +59,10 @@ export interface WriteChecks {
 }
 
 /** What storing its rows needs of a write. COPY and foreign key actions have no more than this. */
-export type RowOperation = Pick<WriteOperation, 'verb' | 'table' | 'forms' | 'conflict' | 'checks'> & {
+export type RowOperation = Pick<
+  WriteOperation,
+  'verb' | 'table' | 'forms' | 'conflict' | 'checks' | 'isJoined'
+> & {
   /** F40: set for the action of a key that a partition has inherited. It fires this table's statement triggers. */
   readonly parent?: TableDefinition
 }

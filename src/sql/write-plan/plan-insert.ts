@@ -201,17 +201,18 @@ function isCopy({ isDeleted, grouping, distinct, order, limit, offset, where }: 
 }
 
 function computedRows(
-  { columns, items, syntax: query }: SelectedRows,
+  { columns, items, syntax: query, query: { from, expansions } }: SelectedRows,
   defaults: readonly InsertedCell[],
   table: TableDefinition | null,
   inputs: StatementInputs,
 ): InsertSource {
   const given = columns.map(({ id, type }, index) => {
     const { inputType, shown } = items[index] as PlannedItem
-    const from = inputType && inputs.environment.dialect === 'classic' ? UNKNOWN : (inputType ?? shown.type)
+    const ownType =
+      inputType && inputs.environment.dialect === 'classic' ? UNKNOWN : (inputType ?? shown.type)
     return {
       column: id,
-      value: coerce({ kind: 'value', type: from, index }, type, 'assignment', query.at, inputs),
+      value: coerce({ kind: 'value', type: ownType, index }, type, 'assignment', query.at, inputs),
     }
   })
   const cells = withDefaults(given, defaults)
@@ -226,6 +227,7 @@ function computedRows(
       select: { kind: 'select', query, at: query.at },
       columns: cells.map(({ value }) => compile(value)),
       table,
+      isOneRow: from.kind === 'values' && from.rows.length === 1 && expansions.length === 0,
     },
   }
 }

@@ -13,7 +13,7 @@ import { conjunction } from '../expression-binder/conditions.ts'
 import { isFrozen } from '../expression-binder/hoist.ts'
 import { endPass } from '../expression-binder/plan-size.ts'
 import type { MergeSyntax, WriteSyntax } from '../parser/query-syntax.ts'
-import { valuesOf } from '../parser/walk.ts'
+import { valuesOf, walkSyntax } from '../parser/walk.ts'
 import {
   type ColumnAssignment,
   EXCLUDED_COLUMNS,
@@ -49,7 +49,7 @@ export function* planWrite(
   // What the syntax already shows is not worth binding the statement for.
   if (syntax.kind === 'merge' || syntax.with.length > 0 || joinsOthers(syntax)) return 'other tables'
   const listed = syntax.kind === 'insert' ? (valuesOf(syntax)?.length ?? 0) : 0
-  if (listed > limits.sqlChangedRows) return 'more rows'
+  if (listed > limits.sqlChangedRows && !namesSeq(syntax.returning)) return 'more rows'
   const around = statementEnvironment(context)
   const write = bindWrite(syntax, around, 0, 'write plan')
   yield* endPass(context.inputs)
@@ -66,6 +66,16 @@ export function* planWrite(
     plain === null || uses.stableTriggers ? { write, replaced: [] } : plain,
     around.statement,
   )
+}
+
+/** Only a write plan can return the final `_seq`. */
+function namesSeq(items: WriteSyntax['returning']): boolean {
+  let isFound = false
+  walkSyntax(items, null, (node) => {
+    isFound ||= node.kind === 'column' && 'name' in node && `${node.name}`.toLowerCase() === '_seq'
+    return null
+  })
+  return isFound
 }
 
 function joinsOthers(syntax: Exclude<WriteSyntax, MergeSyntax>): boolean {

@@ -66,6 +66,8 @@ export interface ComputedRows {
   readonly columns: readonly Evaluate[]
   /** Null if the query reads no table whose rows can change. */
   readonly table: TableDefinition | null
+  /** The query has no FROM and no set-returning function. */
+  readonly isOneRow: boolean
 }
 
 export function compileAll(expressions: readonly Expression[], inputs: PlanInputs): readonly Evaluate[] {

@@ -23,12 +23,16 @@ export function withoutProvisionalSeq(
   }
 }
 
-/**
- * M16: for a write that shards force onto a write set, although its client may expect the final `_seq`.
- * `RETURNING *` does not name it, and shows NULL. Throws SqlFailure.
- */
-export function checkReturnsNoSeq({ uses, returning }: PreparedWrite): void {
-  if (!uses.rowVersions || !returning.some(({ expression }) => columnsOf(expression).has(SEQ_COLUMN))) return
+/** `RETURNING *` does not name it, and may show NULL. */
+export function returnsSeq({ uses, returning }: PreparedWrite): boolean {
+  return (
+    uses.rowVersions === true && returning.some(({ expression }) => columnsOf(expression).has(SEQ_COLUMN))
+  )
+}
+
+/** M16: for a write that shards force onto a write set, although its client may expect the final `_seq`. */
+export function checkReturnsNoSeq(plan: PreparedWrite): void {
+  if (!returnsSeq(plan)) return
   throw new SqlFailure('NOT_SUPPORTED', [
     'RETURNING _seq in a write that uses a sequence or table of another Raft group',
     'return the primary key and read _seq afterward, or generate keys with SNOWFLAKE_ID()',

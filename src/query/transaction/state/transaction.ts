@@ -1,7 +1,7 @@
 /**
  * Transaction (P11): the changes that a session has made but not committed. They stay at the gateway node, protected by
  * replicated locks, and reach the log as one `commit` command. Only those to private tables are stored earlier (P23).
- * This is its state. write-sets/ has the operations that fill and commit it.
+ * This is its state. The parent folder has the operations that fill and commit it.
  */
 
 import type { WriteProgress } from '../../../api/backends.ts'

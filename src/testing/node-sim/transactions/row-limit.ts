@@ -11,12 +11,12 @@ export function lowerLimits(lowered: Partial<Record<keyof typeof limits, number>
   return () => void Object.assign(limits, Object.fromEntries(before))
 }
 
-/** A transaction copies a table as soon as it has more rows than one batch. */
+/** A transaction needs a layer as soon as it has more rows than a short write. */
 export function withoutLargeCommits(): () => void {
   return lowerLimits({ sqlCommitRows: limits.sqlChangedRows })
 }
 
-/** A transaction with more than LOW_ROW_LIMIT rows copies a table. */
+/** A transaction with more than LOW_ROW_LIMIT rows needs a layer or a load. */
 export function lowerRowLimit(): () => void {
   return lowerLimits({ sqlChangedRows: LOW_ROW_LIMIT, sqlCommitRows: LOW_ROW_LIMIT })
 }
