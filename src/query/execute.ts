@@ -129,7 +129,8 @@ export class SqlDispatcher {
       const error = thrownError(thrown)
       if (error && commitsBatches(call) && plan.verb !== 'insert' && needsFewerKeys(error))
         return yield* runBatchedWrite(write, part.step)
-      if (!givesWay(call, plan, thrown)) throw thrown
+      // The failure of a single statement has no index.
+      if (!givesWay(call, plan, thrown)) throw error ? new StatementFailure(error) : thrown
       call.hints.givenWay = { locksTable: error !== undefined && hasTooManyRows(error) }
       if (callerCommits(call, plan.uses) && !commitsBatches(call)) throw new NeedsTransaction()
     }

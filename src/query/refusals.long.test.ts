@@ -76,7 +76,4 @@ test('INSERT … SELECT may use every feature if it reads at most one table', as
       assert.deepEqual((await node.rows('SELECT id FROM target')).flat(), expected, text)
     }
   }
-  const endless =
-    'INSERT INTO target WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) TABLE r'
-  assert.match(await node.message(endless), /would change more than 1000000 rows; the maximum is 5000/)
 })

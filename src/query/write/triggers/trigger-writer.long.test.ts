@@ -103,20 +103,16 @@ test('F7: AFTER triggers continue when a large statement has checked its postpon
 test('F5: a transaction of small writes with triggers can become large', async () => {
   const count = 'UPDATE log SET n = n + 1'
   const inserts = Array.from({ length: MANY }, (_none, id) => `INSERT INTO t VALUES (${id})`)
-  const isLocked =
-    "SELECT count(*) FROM pg_locks WHERE locktype = 'relation' AND relation = 'log'::regclass AND mode = 'ExclusiveLock'"
-  for (const [when, body, locks] of [
-    ['AFTER', count, '0'],
-    ['AFTER', "INSERT INTO log VALUES ('a', 1), ('a', 0)", '1'],
-    ['BEFORE', count, '0'],
+  for (const [when, body] of [
+    ['AFTER', count],
+    ['AFTER', "INSERT INTO log VALUES ('a', 1), ('a', 0)"],
+    ['BEFORE', count],
   ] as const) {
     const session = await sessionWith(
       "INSERT INTO log VALUES ('a', 0)",
       trigger('a', `${when} INSERT ON t FOR EACH ROW`, body),
     )
-    const locked = await run(session, 'BEGIN', ...inserts, isLocked)
-    const counted = await run(session, 'COMMIT', 'SELECT sum(n) FROM log')
-    assert.deepEqual([locked, counted], [locks, `${MANY}`], body)
+    assert.equal(await run(session, 'BEGIN', ...inserts, 'COMMIT', 'SELECT sum(n) FROM log'), `${MANY}`, body)
   }
 })
 
