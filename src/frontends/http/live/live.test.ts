@@ -76,7 +76,7 @@ test('without a majority an EventSource is told to reconnect; other clients get 
 })
 
 test('a query that ends says so, and browsers begin again where they can', async () => {
-  await fixture.sql('CREATE TABLE app.gone (id INT PRIMARY KEY)')
+  await fixture.sql('CREATE TABLE app.gone (id INT PRIMARY KEY); INSERT INTO app.gone VALUES (1)')
   const client = await follow('sql=SELECT+*+FROM+app.gone')
   await client.until(() => /\nid: \d+\n\n$/.test(client.received))
   await fixture.sql('TRUNCATE TABLE app.gone')
