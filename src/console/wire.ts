@@ -119,6 +119,8 @@ export interface ConsoleMetrics {
   /** Counts since the node started, by the buckets of lib/histogram.ts. */
   readonly durations: Readonly<Record<Timed, readonly number[]>>
   readonly slots: readonly ConsoleSlotMetrics[]
+  /** Only a page of the previous release reads it, which polls this node during a rolling upgrade. */
+  readonly backups: object
 }
 
 export interface ListedBackup {

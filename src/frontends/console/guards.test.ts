@@ -411,6 +411,15 @@ test('an account has its privileges and no more, as they are at each request', a
   assert.equal((await metrics())?.role, 'leader')
 })
 
+test('R7: a poll has the figures of backups that a page of the previous release reads', async (t) => {
+  const node = await ConsoleFixture.open(t)
+  await node.command('ACL', 'SETUSER', 'ann', 'on', '>ann-password', '+info')
+  const { lookTicket } = await node.logIn('ann', 'ann-password')
+  assert.partialDeepStrictEqual((await node.look(lookTicket)).json<PollResponse>().figures, {
+    backups: node.fixture.executor.backupFigures,
+  })
+})
+
 test('only an account that may take backups sees why they fail', async (t) => {
   const node = await ConsoleFixture.open(t)
   const problems = [{ kind: 'backup', text: 'It failed', cause: 'the secret bucket refused' }] as const

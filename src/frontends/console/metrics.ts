@@ -15,13 +15,13 @@ export function consoleMetricsOf(
 ): ConsoleMetrics {
   const { bootId, version, role, term, leader, quorum, appliedIndex, space, reasons, keyspace, counters } =
     status
-  const { logSync, peers, slots } = measured
+  const { backups, logSync, peers, slots } = measured
   const { read, write } = frontend.commands.durations
   const sql =
     [...frontend.stats.http.durations()].find(([[route]]) => route === SQL_ROUTE)?.[1] ?? NOTHING_YET
   const free = counters.disk_free_bytes ?? Number.MAX_SAFE_INTEGER
   return {
-    ...{ bootId, version, role, term, leader, quorum, appliedIndex, space, reasons, keyspace },
+    ...{ bootId, version, role, term, leader, quorum, appliedIndex, space, reasons, keyspace, backups },
     uptimeMs: frontend.clock.monotonicMs() - frontend.startedAtMs,
     peers: peersOf(status, new Map(peers.map(({ name, rttMs }) => [name, rttMs]))),
     slots,
