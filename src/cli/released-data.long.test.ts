@@ -2,10 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { ROOT } from '../api/execute.ts'
 import { Connection } from '../client/connection.ts'
-import { FIRST_LEVEL, LEASES_LEVEL } from '../engine/history/versions.ts'
+import { FIRST_LEVEL, LEASES_LEVEL, POSTGRES_LEVEL } from '../engine/history/versions.ts'
 import { openFrontends } from '../frontends/frontends.ts'
 import { defaultFrontendConfig } from '../frontends/settings/config.ts'
 import { must } from '../lib/assert.ts'
@@ -30,9 +31,16 @@ import { rowsOf } from '../testing/clients/sql-request.ts'
 import { sized } from '../testing/extended.ts'
 import { command } from '../testing/node-sim/commands.ts'
 import type { NodeEndpoint } from '../testing/processes/node-process.ts'
+import { withTemporaryFolder } from '../testing/processes/temporary-folder.ts'
 import { until } from '../testing/processes/wait.ts'
 import { BACKUP_LEVEL, LAST_STORED_LEVEL, readFixture } from '../testing/released/fixtures.ts'
-import { type FixtureRunner, verifyBackup, verifyDirectory } from '../testing/released/stored-data.ts'
+import {
+  type FixtureRunner,
+  verifyBackup,
+  verifyDirectory,
+  withUnpacked,
+} from '../testing/released/stored-data.ts'
+import { OfflineNode } from '../transfer/restore-missing/offline-node.ts'
 import { openForWriting } from './backup/open-destination.ts'
 import { fromCallback } from './from-callback.ts'
 import { type RestoreRequest, withBackup } from './restore/choose-backup.ts'
@@ -164,6 +172,23 @@ for (let level = sized(LAST_STORED_LEVEL, FIRST_LEVEL); level <= LAST_STORED_LEV
     verifyBackup(inProcess, level, await readFixture('backup', level)))
   test(`R7: an encrypted backup of engine level ${level} is restored whole`, async () =>
     verifyBackup(inProcess, level, await readFixture('encrypted', level)))
+}
+
+for (const level of [POSTGRES_LEVEL - 1, POSTGRES_LEVEL]) {
+  test(`restore --missing knows whether the OIDs of a backup of engine level ${level} are its own`, async () =>
+    withUnpacked(await readFixture('backup', level), 0, (backup, aheadMs) =>
+      withTemporaryFolder('restored', async (folder) => {
+        const data = join(folder, 'data')
+        await inProcess.restore(backup, null, data, aheadMs)
+        const node = await OfflineNode.open(data, seamsAt(aheadMs).clock)
+        try {
+          assert.ok(node.definitions.nextOid > 0)
+          assert.equal(node.hasOwnOids, level >= POSTGRES_LEVEL)
+        } finally {
+          await node.close()
+        }
+      }),
+    ))
 }
 
 for (const level of sized([BACKUP_LEVEL], [BACKUP_LEVEL, LEASES_LEVEL, LAST_STORED_LEVEL])) {

@@ -76,13 +76,14 @@ afterEach(async () => {
 })
 
 /** Presents the backup as if it were read from a data directory. */
-function nodeOf({ executor }: SqlNode): OfflineNode {
+function nodeOf({ executor }: SqlNode, hasOwnOids = true): OfflineNode {
   const { tables, wallTime } = executor.engine
   const node: Omit<
     OfflineNode,
     'shards' | 'shard' | 'clusterKeys' | 'lost' | 'keyspace' | 'command' | 'keys' | 'leased' | 'close'
   > = {
     definitions: tables.definitions,
+    hasOwnOids,
     storages: tables.maintenance.storages,
     rowsOf: ({ id }) => tables.rowsOf(id),
     counterOf: (sequence) => tables.sequences.counterOf(sequence),
@@ -113,9 +114,11 @@ function nodeOf({ executor }: SqlNode): OfflineNode {
   return node as OfflineNode
 }
 
-async function bring(only?: string): Promise<{ made: string[]; notes: string[]; counts: RestoreCounts }> {
+async function bring(
+  only?: string,
+  node = nodeOf(backup),
+): Promise<{ made: string[]; notes: string[]; counts: RestoreCounts }> {
   const found = { made: [], notes: [], counts: new RestoreCounts() }
-  const node = nodeOf(backup)
   const common = { ...found, node, sql: sql as SqlLink, isDryRun: false }
   const users = new MissingUsers({ ...common, redis })
   await users.run()
@@ -146,6 +149,16 @@ test('rows of a table that was renamed since come back into it', async () => {
   const { made, counts } = await bring()
   assert.deepEqual([made, counts.brought, counts.failed], [[], 2, 0])
   assert.deepEqual(await running.rows('SELECT id FROM shop.wares ORDER BY id'), [[1], [2], [3]])
+})
+
+test('a renamed table is also found if the backup had no OIDs, and the cluster has assigned others', async () => {
+  await backup.rows('CREATE TABLE shop.first (id INT PRIMARY KEY, code INT UNIQUE)')
+  await running.rows('CREATE TABLE shop.first (id INT PRIMARY KEY)')
+  for (const node of [backup, running]) await node.rows('CREATE TABLE shop.second (id INT PRIMARY KEY)')
+  await backup.rows('INSERT INTO shop.second VALUES (1)')
+  await running.rows('ALTER TABLE shop.second RENAME TO renamed')
+  assert.deepEqual((await bring('second', nodeOf(backup, false))).made, [])
+  assert.deepEqual(await running.rows('SELECT id FROM shop.renamed'), [[1]])
 })
 
 test('F7: restored rows fire no trigger', async () => {

@@ -75,10 +75,13 @@ export class MissingTables {
     // A materialized view returns with the views, and is filled by its query.
     const tables = relations.filter(({ materialized }) => materialized === undefined)
     const { sql, node, counts } = this.#task
-    const { storages, definitions } = node
-    const hasOids = definitions.nextOid > 0
-    const running = await runningTables(sql, hasOids)
-    const known = (table: TableDefinition): KnownTable => ({ ...table, createdAt: node.createdAt(table) })
+    const { storages, definitions, hasOwnOids } = node
+    const running = await runningTables(sql, hasOwnOids)
+    const known = (table: TableDefinition): KnownTable => ({
+      ...table,
+      oid: hasOwnOids ? table.oid : undefined,
+      createdAt: node.createdAt(table),
+    })
     const present = currentTables(definitions.tables.map(known), running)
     const presentOf = (table: TableDefinition): CurrentTable => present.get(nameOf(table)) ?? null
     const gone = tables.filter((table) => presentOf(table) === null)

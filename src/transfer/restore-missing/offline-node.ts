@@ -92,12 +92,16 @@ export class OfflineNode implements OfflineKeys {
   readonly #pins = new Map<number, PinnedState>()
   /** Rejects when the data can no longer be read. */
   readonly lost: Promise<never>
+  /** False if the data had no OIDs yet. This node then assigns some, which may differ from those of the cluster. */
+  readonly hasOwnOids: boolean
 
   private constructor(node: Node, clock: Clock, jobs: readonly RealJobs[], lost: Promise<never>) {
     this.#node = node
     this.#clock = clock
     this.#jobs = jobs
     this.lost = lost
+    // The node has loaded its state, and has yet to raise the cluster version.
+    this.hasOwnOids = node.engine.tables.definitions.nextOid > 0
     const session = node.openSession()
     this.#options = {
       session,
