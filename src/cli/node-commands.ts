@@ -83,7 +83,7 @@ function describe(report: StatusReport): string {
 /** The lines about the Raft groups of a sharded cluster. */
 function groupTable(report: StatusReport): string[] {
   if (groupCount(report) < 2) return []
-  const rows = (report.groups ?? []).map((group) => [
+  const rows = report.groups.map((group) => [
     groupName(group.id, groupCount(report)),
     isGroupAvailable(group) ? group.leader : 'none',
     String(group.term),

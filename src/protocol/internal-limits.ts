@@ -123,8 +123,6 @@ export const internalLimits = {
   knownAccounts: 10_000,
   /** Verified passwords that a node caches for a few minutes to avoid hashing them again. */
   knownPasswords: 10_000,
-  /** Size of a chunk in a snapshot transfer. */
-  snapshotChunkBytes: 1 * MiB,
   /** Size of the largest snapshot chunk that a receiver may request over a fast, high-latency link. */
   snapshotChunkBytesMax: 4 * MiB,
   /** Memory that a multipart SQL request counts against httpBodiesBytes while it is streamed. */

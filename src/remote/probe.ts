@@ -14,15 +14,11 @@ import { type TargetOptions, withConnection } from './target.ts'
 const PROBE_TIMEOUT_MS = 3_000
 
 /** A node's status as KVORUM STATUS reports it in JSON. */
-export interface StatusReport extends Omit<NodeStatus, 'machine' | 'engineLevel' | 'peers' | 'groups'> {
-  /** Absent from binaries that only support cluster versions below 9. */
-  readonly engineLevel?: number
+export interface StatusReport extends Omit<NodeStatus, 'machine' | 'peers'> {
   readonly peers: readonly PeerReport[]
-  /** Absent from binaries that do not support shards. */
-  readonly groups?: NodeStatus['groups']
   /** Absent without shards. */
   readonly placement?: PlacementReport
-  /** Absent from binaries that only support cluster versions below 19. */
+  /** The previous release omits it. */
   readonly backups?: BackupStatus
 }
 

@@ -205,7 +205,7 @@ const versions: DoctorCheck = ({ nodes }) => {
 }
 
 const level: DoctorCheck = ({ nodes }) => {
-  const levels = nodes.flatMap(({ status }) => (status === null ? [] : (status.engineLevel ?? 0)))
+  const levels = nodes.flatMap(({ status }) => status?.engineLevel ?? [])
   if (levels.length === 0) return [unchecked('no node responds')]
   const highest = Math.max(...levels)
   if (highest >= ENGINE_LEVEL)

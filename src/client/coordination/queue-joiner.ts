@@ -1,6 +1,6 @@
 /**
- * Queue joiner: adds a waiter to a lock queue (lock-queue.ts). That is one write, which also
- * reports whether the queue was empty.
+ * Queue joiner: adds a waiter to a lock queue (lock-queue.ts). That is one write, which also reports whether the queue
+ * was empty.
  */
 import { valueJson } from '../keys/entry.ts'
 import { keyJson } from '../keys/key.ts'

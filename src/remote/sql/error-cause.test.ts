@@ -1,4 +1,4 @@
-/** Tests that the command line recognizes an error by its number, and by its text only if an older node sent it. */
+/** Tests that the command line recognizes an error by its number. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { statementFailure } from '../../frontends/http/sql/failures.ts'
@@ -8,7 +8,7 @@ import { causeOf } from './error-cause.ts'
 const sent = (failure: SqlFailure) => statementFailure({ kind: 'sql', failure }, 0, '', 'none').error
 const tooLong = new SqlFailure('KEY_TOO_LONG', ['9000', '4096'])
 
-test('an error has the same cause without its text as without its number', () => {
+test('an error has its cause, also within the error of a row', () => {
   for (const [failure, name, feature] of [
     [tooLong.inRow(0), 'KEY_TOO_LONG'],
     [new SqlFailure('ROW_NOT_EVALUATED', [tooLong.message]).causedBy(tooLong), 'KEY_TOO_LONG'],
@@ -16,10 +16,8 @@ test('an error has the same cause without its text as without its number', () =>
     [new SqlFailure('FOREIGN_FILE', ['f', '1', 't']), 'FOREIGN_FILE'],
     [new SqlFailure('NOT_SUPPORTED', ['DEFERRABLE', '']), 'NOT_SUPPORTED', 'DEFERRABLE'],
   ] as const) {
-    const error = sent(failure)
     const schema = name === 'ORPHAN_ROW' ? 'public' : undefined
-    assert.deepEqual(causeOf({ ...error, message: '' }), { name, feature, schema })
-    assert.deepEqual(causeOf({ message: error.message }), { name, feature })
+    assert.deepEqual(causeOf(sent(failure)), { name, feature, schema })
   }
 })
 

@@ -10,19 +10,8 @@ export interface ErrorCause {
   readonly schema?: string | undefined
 }
 
-/** Releases up to cluster version 16 send only the message. */
-const OLDER_MESSAGES: readonly (readonly [SqlErrorName, RegExp])[] = [
-  ['KEY_TOO_LONG', /\(limit sqlKeyBytes\)(?: \(row \d+\))?$/],
-  ['ORPHAN_ROW', /violates foreign key/],
-  ['FOREIGN_FILE', /has no such file/],
-  ['NOT_SUPPORTED', /^(?:Statement \d+ failed: )?(.*) is not supported$/],
-]
-
-export function causeOf({ cause, message }: Pick<SqlApiError, 'cause' | 'message'>): ErrorCause {
-  if (cause !== undefined)
-    return { name: errorNameOf(cause.number), feature: cause.feature, schema: cause.schema }
-  const [name, pattern] = OLDER_MESSAGES.find(([, each]) => each.test(message)) ?? []
-  return { name, feature: pattern?.exec(message)?.[1] }
+export function causeOf({ cause }: Pick<SqlApiError, 'cause'>): ErrorCause {
+  return { name: cause && errorNameOf(cause.number), feature: cause?.feature, schema: cause?.schema }
 }
 
 export const DUPLICATE_STATES = /^(?:42P04|42P06|42P07|42710|42701|42723)$/

@@ -25,7 +25,7 @@ export interface SqlApiError {
   readonly hint?: string
   readonly context?: string
   readonly sqlstate?: string
-  /** Read it with causeOf(), because older nodes leave it out. */
+  /** Only the error of a statement has it. */
   readonly cause?: {
     readonly number: number
     readonly feature?: string | undefined
@@ -33,7 +33,6 @@ export interface SqlApiError {
   }
   readonly line?: number
   readonly column?: number
-  /** Older nodes leave it out. */
   readonly effect?: Outcome
 }
 

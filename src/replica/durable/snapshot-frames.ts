@@ -6,15 +6,15 @@
 import type { SnapshotFile } from '../../storage/lsm/types.ts'
 
 export type SnapshotRequest =
-  /** `index` is the lowest acceptable snapshot index. Older receivers omit it. */
-  | { readonly kind: 'begin'; readonly index?: number }
+  /** `index` is the lowest acceptable snapshot index. */
+  | { readonly kind: 'begin'; readonly index: number }
   | {
       readonly kind: 'chunk'
       readonly transfer: number
       readonly name: string
       readonly offset: number
-      /** The maximum chunk size. Older receivers omit it, and older senders ignore it. */
-      readonly bytes?: number
+      /** The maximum chunk size. */
+      readonly bytes: number
     }
   | { readonly kind: 'end'; readonly transfer: number; readonly ok: boolean }
 
@@ -29,5 +29,5 @@ export type SnapshotReply =
   | { readonly kind: 'chunk'; readonly transfer: number; readonly name: string; readonly offset: number }
   /** The transfer is not known (any more): begin again. */
   | { readonly kind: 'gone'; readonly transfer: number }
-  /** The sender cannot read its files and sends nothing more. Older receivers ignore this and keep waiting. */
+  /** The sender cannot read its files and sends nothing more. */
   | { readonly kind: 'failed'; readonly transfer: number }

@@ -98,20 +98,17 @@ test('an answer of a transfer that is not known any more begins it again', () =>
 })
 
 test('a sender that cannot read its file ends the transfer: what was received is kept for the next one', () => {
-  for (const isOlder of [false, true]) {
-    const { receiver, requests, state, manifest, chunk } = fixture()
-    receiver.start(2, 100, 0)
-    manifest(2, 1, 100, 4)
-    if (isOlder) chunk(2, 1, 0, 0)
-    else receiver.receive(2, { kind: 'failed', transfer: 1 }, NOTHING, 0)
-    assert.deepEqual([state.abandoned, receiver.active], [1, false])
-    receiver.start(2, 100, 100)
-    assert.deepEqual(requests, ['2 begin', '2 chunk', '2 end'], 'it is not asked again at once')
-    assert.deepEqual([state.abandoned, receiver.active], [2, false])
-    receiver.start(3, 100, 200)
-    assert.deepEqual(requests.slice(3), ['3 begin'], 'another is')
-    assert.equal(state.discarded, 0)
-  }
+  const { receiver, requests, state, manifest } = fixture()
+  receiver.start(2, 100, 0)
+  manifest(2, 1, 100, 4)
+  receiver.receive(2, { kind: 'failed', transfer: 1 }, NOTHING, 0)
+  assert.deepEqual([state.abandoned, receiver.active], [1, false])
+  receiver.start(2, 100, 100)
+  assert.deepEqual(requests, ['2 begin', '2 chunk', '2 end'], 'it is not asked again at once')
+  assert.deepEqual([state.abandoned, receiver.active], [2, false])
+  receiver.start(3, 100, 200)
+  assert.deepEqual(requests.slice(3), ['3 begin'], 'another is')
+  assert.equal(state.discarded, 0)
 })
 
 test('a node that cannot write what comes does not ask for it again and again', () => {

@@ -259,15 +259,13 @@ export class SnapshotReceiver {
   /** Accepts the next expected chunk from any transfer, however late, because the files are identical. */
   #chunk(
     transfer: Transfer,
-    { name, offset, transfer: id }: SnapshotReply & { kind: 'chunk' },
+    { name, offset }: SnapshotReply & { kind: 'chunk' },
     bytes: Buffer,
     nowMs: number,
   ): void {
     const { store, transport, pace } = this.#options
     const file = transfer.missing?.[0]
     if (this.#isWriting || file?.name !== name || store.receivedBytes(name) !== offset) return
-    // An older sender whose file is too short.
-    if (bytes.length === 0 && id === transfer.id) return this.#giveUpOn(transfer.from, nowMs)
     if (bytes.length === 0 || offset + bytes.length > file.size) return
     this.#chunkSizer.onChunk(bytes.length, nowMs - this.#askedMs, transport.rttMs(transfer.from))
     this.#isWriting = true

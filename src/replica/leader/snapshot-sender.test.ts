@@ -49,17 +49,13 @@ test('a receiver that begins again goes on with the snapshot that is held for it
   assert.equal(state.held, 1)
 })
 
-test('a receiver gets as much as it wants; one that does not say it gets less each time it begins again', () => {
+test('a receiver gets as much as it wants, up to the limit', () => {
   const { sender, sizes } = fixture()
   const chunk = { kind: 'chunk', transfer: 1, name: 'file', offset: 0 } as const
-  sender.receive(2, { kind: 'begin' }, 0)
+  sender.receive(2, { kind: 'begin', index: 0 }, 0)
   sender.receive(2, { ...chunk, bytes: 20_000 }, 0)
   sender.receive(2, { ...chunk, bytes: 1024 * MiB }, 0)
-  for (let i = 0; i < 5; i++) {
-    sender.receive(2, chunk, 0)
-    sender.receive(2, { kind: 'begin' }, 2_000)
-  }
-  assert.deepEqual(sizes, [20_000, 4 * MiB, MiB, MiB / 4, MiB / 16, MiB / 64, MiB / 64])
+  assert.deepEqual(sizes, [20_000, 4 * MiB])
 })
 
 test('how much a receiver has is told by what it asks for, but not when it only holds the files', () => {
@@ -70,7 +66,7 @@ test('how much a receiver has is told by what it asks for, but not when it only 
     { name: 'c', size: 5_000 },
   ]
   assert.equal(sender.copied(2), null)
-  sender.receive(2, { kind: 'begin' }, 0)
+  sender.receive(2, { kind: 'begin', index: 0 }, 0)
   assert.deepEqual(sender.copied(2), { done: 0, total: 10_000 })
   const chunk = { kind: 'chunk', transfer: 1 } as const
   sender.receive(2, { ...chunk, name: 'b', offset: 500, bytes: 2_000 }, 0)
@@ -80,7 +76,7 @@ test('how much a receiver has is told by what it asks for, but not when it only 
 
 test('R9: files and log are held while a receiver asks, and let go when it does not', () => {
   const { sender, ended, state } = fixture()
-  sender.receive(2, { kind: 'begin' }, 0)
+  sender.receive(2, { kind: 'begin', index: 0 }, 0)
   sender.receive(2, { kind: 'chunk', transfer: 1, name: 'file', offset: 0, bytes: 1 }, 25_000)
   sender.tick(50_000)
   assert.deepEqual([state.held, sender.lowestIndex()], [1, 100])

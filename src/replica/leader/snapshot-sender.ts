@@ -11,17 +11,11 @@ import type { SnapshotFile, Store, StoreSnapshot } from '../../storage/lsm/types
 import type { SnapshotReply, SnapshotRequest } from '../durable/snapshot-frames.ts'
 
 const IDLE_MS = 30_000
-/** The smallest chunk for a receiver that does not specify a size. */
-const BYTES_MIN = 16 * 1024
 
 interface Transfer {
   readonly id: number
   readonly snapshot: StoreSnapshot
   lastUsedMs: number
-  /** Chunks were requested since the last `begin`. */
-  isUsed: boolean
-  /** The chunk size for receivers that specify none. They restart when a chunk takes longer than 2 s. */
-  chunkBytes: number
   /** The bytes that the receiver has with the last chunk sent, since it requests them in order. */
   doneBytes: number
 }
@@ -59,7 +53,7 @@ export class SnapshotSender {
   }
 
   receive(from: PeerId, request: SnapshotRequest, nowMs: number): void {
-    if (request.kind === 'begin') return this.#begin(from, request.index ?? 0, nowMs)
+    if (request.kind === 'begin') return this.#begin(from, request.index, nowMs)
     const transfer = this.#transfers.get(from)
     if (transfer === undefined || transfer.id !== request.transfer) {
       if (request.kind === 'chunk') this.#options.reply(from, { kind: 'gone', transfer: request.transfer })
@@ -67,7 +61,6 @@ export class SnapshotSender {
     }
     transfer.lastUsedMs = nowMs
     if (request.kind === 'end') return this.#end(from, request.ok)
-    transfer.isUsed = true
     this.#sendChunk(from, transfer, request)
   }
 
@@ -91,20 +84,8 @@ export class SnapshotSender {
       const before = held?.snapshot.index ?? 0
       assert(snapshot.index >= before, () => `Manifest ${snapshot.index} follows ${before}`)
       held?.snapshot.release()
-      const chunkBytes = held?.chunkBytes ?? limits.snapshotChunkBytes
-      this.#transfers.set(from, {
-        id: this.#nextId++,
-        snapshot,
-        lastUsedMs: nowMs,
-        isUsed: false,
-        chunkBytes,
-        doneBytes: 0,
-      })
-    } else {
-      if (held.isUsed) held.chunkBytes = Math.max(BYTES_MIN, held.chunkBytes / 4)
-      held.isUsed = false
-      held.lastUsedMs = nowMs
-    }
+      this.#transfers.set(from, { id: this.#nextId++, snapshot, lastUsedMs: nowMs, doneBytes: 0 })
+    } else held.lastUsedMs = nowMs
     this.#offer(from)
   }
 
@@ -116,10 +97,7 @@ export class SnapshotSender {
 
   #sendChunk(to: PeerId, transfer: Transfer, request: SnapshotRequest & { kind: 'chunk' }): void {
     const { name, offset, bytes: requestedBytes } = request
-    const maxBytes =
-      requestedBytes === undefined
-        ? transfer.chunkBytes
-        : Math.min(limits.snapshotChunkBytesMax, requestedBytes)
+    const maxBytes = Math.min(limits.snapshotChunkBytesMax, requestedBytes)
     this.#options.store.readFile(name, offset, maxBytes, (error, bytes) => {
       if (this.#transfers.get(to) !== transfer) return
       if (error !== null) {

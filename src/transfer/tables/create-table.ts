@@ -1,4 +1,4 @@
-/** Table creation for --create. It uses `classic`, which every node has, unless the table requires `postgres`. */
+/** Table creation for --create. It uses `classic`, unless the table requires `postgres`. */
 
 import { CliError, exitCodes } from '../../remote/cli-error.ts'
 import { printName } from '../../sql/names/print-name.ts'

@@ -44,7 +44,6 @@ export const SqlState = {
   duplicate: '23505',
   foreignKey: '23503',
   alwaysGenerated: '428C9',
-  undefinedTable: '42P01',
 } as const
 
 export async function runSql(

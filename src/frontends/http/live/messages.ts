@@ -26,7 +26,7 @@ export function nameOf(subscription: string): string {
 export function ackMessage(name: string, shape: LiveShape, total: number, checkpoint: number | null): string {
   const control = controlJson(0, checkpoint === null, checkpoint === null ? 'loading' : 'ready', checkpoint)
   const schema = schemaJson(shape.columns, shape.dialect)
-  // An older node ignores the dialect of a WebSocket subscription, so clients look for this confirmation.
+  // Clients of the previous release refuse a subscription in `postgres` without this confirmation.
   const dialect = shape.dialect === 'postgres' ? ',"dialect":"postgres"' : ''
   return `{"type":"subscription_ack",${name},"total_rows":${total},${control},"schema":${schema}${dialect}}`
 }

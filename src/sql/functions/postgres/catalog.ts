@@ -382,39 +382,35 @@ export const catalogSet: FunctionSet = {
       }),
       { isFrozen: false },
     ),
-    ...[
-      catalogFunction<[number, number, string]>(
-        5301,
-        'pg_index_column_has_property',
-        'regclass int text -> boolean',
-        (lookup, [oid, key, property]) => lookup.indexKeyProperty(oid, key, property),
-      ),
-      catalogFunction<[number, boolean]>(
-        5500,
-        'pg_relation_is_updatable',
-        'regclass boolean -> int',
-        (lookup, args) => lookup.possibleWrites(...args),
-      ),
-      catalogFunction<[number, number, boolean]>(
-        5501,
-        'pg_column_is_updatable',
-        'regclass smallint boolean -> boolean',
-        (lookup, args) => lookup.isColumnUpdatable(...args),
-      ),
-      catalogFunction(5910, 'pg_opfamily_is_visible', 'oid -> boolean', () => true),
-    ],
+    catalogFunction<[number, number, string]>(
+      5301,
+      'pg_index_column_has_property',
+      'regclass int text -> boolean',
+      (lookup, [oid, key, property]) => lookup.indexKeyProperty(oid, key, property),
+    ),
+    catalogFunction<[number, boolean]>(
+      5500,
+      'pg_relation_is_updatable',
+      'regclass boolean -> int',
+      (lookup, args) => lookup.possibleWrites(...args),
+    ),
+    catalogFunction<[number, number, boolean]>(
+      5501,
+      'pg_column_is_updatable',
+      'regclass smallint boolean -> boolean',
+      (lookup, args) => lookup.isColumnUpdatable(...args),
+    ),
+    catalogFunction(5910, 'pg_opfamily_is_visible', 'oid -> boolean', () => true),
   ],
   setFunctions: [
     keywordList,
-    ...[
-      temporaryFiles,
-      defineSet(
-        'pg_get_sequence_data',
-        [signature('regclass -> record', () => ({ kind: 'record', fields: SEQUENCE_FIELDS }))],
-        ([oid]: [number], _call, _spend, context) => [lookupOf(context).sequenceData(oid)],
-        { columns: SEQUENCE_FIELDS.map(({ name }) => name) },
-      ),
-    ],
+    temporaryFiles,
+    defineSet(
+      'pg_get_sequence_data',
+      [signature('regclass -> record', () => ({ kind: 'record', fields: SEQUENCE_FIELDS }))],
+      ([oid]: [number], _call, _spend, context) => [lookupOf(context).sequenceData(oid)],
+      { columns: SEQUENCE_FIELDS.map(({ name }) => name) },
+    ),
     defineSet(
       'aclexplode',
       [signature('text[] -> record', () => ({ kind: 'record', fields: ACL_FIELDS }))],

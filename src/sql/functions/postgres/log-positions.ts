@@ -56,29 +56,27 @@ export const logPositionSet: FunctionSet = {
   title: 'Log positions',
   hides: [],
   functions: [
-    ...[
-      arithmetic(6100, '-', 'pg_lsn pg_lsn -> numeric', distance),
-      arithmetic(6101, 'pg_wal_lsn_diff', 'pg_lsn pg_lsn -> numeric', distance),
-      arithmetic(6102, '+', 'pg_lsn numeric -> pg_lsn', moved),
-      arithmetic(6103, '+', 'numeric pg_lsn -> pg_lsn', (bytes: Decimal, start: Integer) =>
-        moved(start, bytes),
-      ),
-      arithmetic(6104, '-', 'pg_lsn numeric -> pg_lsn', (start: Integer, bytes: Decimal) =>
-        moved(start, negatedNumeric(bytes)),
-      ),
-      arithmetic(6105, 'pg_lsn', 'numeric -> pg_lsn', fromNumeric),
-      // No node is a standby.
-      define(6106, 'pg_last_wal_receive_lsn,pg_last_wal_replay_lsn', '-> pg_lsn', () => () => null, {
+    arithmetic(6100, '-', 'pg_lsn pg_lsn -> numeric', distance),
+    arithmetic(6101, 'pg_wal_lsn_diff', 'pg_lsn pg_lsn -> numeric', distance),
+    arithmetic(6102, '+', 'pg_lsn numeric -> pg_lsn', moved),
+    arithmetic(6103, '+', 'numeric pg_lsn -> pg_lsn', (bytes: Decimal, start: Integer) =>
+      moved(start, bytes),
+    ),
+    arithmetic(6104, '-', 'pg_lsn numeric -> pg_lsn', (start: Integer, bytes: Decimal) =>
+      moved(start, negatedNumeric(bytes)),
+    ),
+    arithmetic(6105, 'pg_lsn', 'numeric -> pg_lsn', fromNumeric),
+    // No node is a standby.
+    define(6106, 'pg_last_wal_receive_lsn,pg_last_wal_replay_lsn', '-> pg_lsn', () => () => null, {
+      isFrozen: false,
+      stability: 'statement',
+    }),
+    ...CURRENT_POSITIONS.map((name, at) =>
+      define(6107 + at, name, '-> pg_lsn', currentPosition(name), {
         isFrozen: false,
-        stability: 'statement',
+        stability: 'never',
+        waits: true,
       }),
-      ...CURRENT_POSITIONS.map((name, at) =>
-        define(6107 + at, name, '-> pg_lsn', currentPosition(name), {
-          isFrozen: false,
-          stability: 'never',
-          waits: true,
-        }),
-      ),
-    ],
+    ),
   ],
 }

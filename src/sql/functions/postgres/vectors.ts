@@ -242,7 +242,8 @@ export const vectorSet: FunctionSet = {
   functions: [
     ...DISTANCES,
     ...functionsOf('vector', 2308, 'vector_norm', { call: 1_000, character: 5 }),
-    ...[...HALF_DISTANCES, ...functionsOf('halfvec', 2338, 'l2_norm', { call: 2_000, character: 10 })],
+    ...HALF_DISTANCES,
+    ...functionsOf('halfvec', 2338, 'l2_norm', { call: 2_000, character: 10 }),
   ],
   aggregates: [...aggregatesOf('vector'), ...aggregatesOf('halfvec')],
 }
