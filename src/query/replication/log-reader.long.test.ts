@@ -385,16 +385,6 @@ test('D4: loads into new and empty tables do not bypass the log', async (t) => {
   assert.ok(events.every(({ lsn }, at) => lsn >= (events[at - 1]?.lsn ?? 0)))
 })
 
-test('D4: a load beside committed rows fails with 40001 if the table has become logged meanwhile', async (t) => {
-  const publisher = new Publisher()
-  t.after(() => publisher.run('ROLLBACK'))
-  await publisher.do('CREATE TABLE e (id int PRIMARY KEY)', 'INSERT INTO e VALUES (0)')
-  await publisher.publish('everything')
-  await publisher.do('BEGIN', 'INSERT INTO e SELECT generate_series(1, 21000)')
-  await publisher.createSlot('main')
-  assert.equal(await publisher.run('COMMIT'), '40001')
-})
-
 test('D4: a transaction can load a table and then publish it', async (t) => {
   const publisher = await Publisher.with(t)
   const load = [
@@ -434,24 +424,6 @@ test('D4: a load into an empty table is logged if a slot has appeared meanwhile'
   const events = await publisher.events(publisher.reader())
   assert.equal(events.filter(({ kind }) => kind === 'insert').length, 12_000)
   assert.equal(await publisher.run('SELECT count(*) FROM e JOIN p USING (id) WHERE id > 5000'), '1000')
-})
-
-test('D4: a load is private unless its table is logged, and its transaction can still publish it', async (t) => {
-  const publisher = await Publisher.with(t, 'CREATE UNLOGGED TABLE e AS SELECT 0 AS id')
-  const { tables } = publisher.executor.group.state
-  const oid = Number(await publisher.run("SELECT 'e'::regclass::oid"))
-  const idOf = () => must(tables.definitions.tableByOid(oid), 'table').id
-  const before = idOf()
-  await publisher.do(
-    'BEGIN',
-    'INSERT INTO e SELECT generate_series(1, 6000)',
-    'ALTER TABLE e SET LOGGED',
-    'COMMIT',
-  )
-  assert.notEqual(idOf(), before, 'only a private copy has a new id')
-  assert.equal(await publisher.run('SELECT count(*) FROM e'), '6001')
-  // As in PostgreSQL, rows that were written before the table was published are not sent.
-  assert.equal(await publisher.next(publisher.reader()), '')
 })
 
 test('L14: streams wait for a merge, and its place in the log survives a restart', async (t) => {

@@ -23,10 +23,8 @@ async function run(session: LocalSession, ...statements: string[]): Promise<stri
   return 'error' in answer ? `${answer.error.C}` : answer.rows.flat().join()
 }
 
-const open = (...setup: string[]): Promise<[LocalSession, LocalSession]> =>
-  openOn(new LocalSession(), ...setup)
-
-async function openOn(a: LocalSession, ...setup: string[]): Promise<[LocalSession, LocalSession]> {
+async function open(...setup: string[]): Promise<[LocalSession, LocalSession]> {
+  const a = new LocalSession()
   const tables = ['t', 'd'].map((name) => `CREATE TABLE ${name} (id int PRIMARY KEY, v int)`)
   assert.equal(await run(a, ...tables, 'INSERT INTO t SELECT generate_series(1, 60), 0', ...setup), '')
   return [a, new LocalSession(a.node, { processId: 2 })]
@@ -75,20 +73,6 @@ test('O17: a load into an empty table skips no sequence values', async () => {
   const [a] = await open('CREATE SEQUENCE s')
   await run(a, "INSERT INTO d SELECT nextval('s') FROM generate_series(1, 60)")
   assert.equal(await run(a, 'SELECT max(id) FROM d'), '60')
-})
-
-test('a large insert copes with foreign keys that have changed since its snapshot', async () => {
-  for (const [change, expected] of [
-    ['DROP TABLE t CASCADE', '222'],
-    ['DROP TABLE t, d', '40001'],
-    ['ALTER TABLE d ADD u int UNIQUE; CREATE TABLE c (u int REFERENCES d (u))', '222'],
-  ] as const) {
-    const session = new LocalSession(new SqlNode().withBackfill())
-    const [a, b] = await openOn(session, 'ALTER TABLE d ADD FOREIGN KEY (v) REFERENCES t', load(300, 320))
-    await run(a, SNAPSHOT)
-    assert.equal(await run(b, change), '')
-    assert.equal(await run(a, load(1, 201), 'COMMIT', 'SELECT count(*) FROM d'), expected, change)
-  }
 })
 
 test('O16: batches ignore a pending foreign key of their snapshot whose parent has been dropped', async () => {

@@ -24,6 +24,7 @@ import { currentTransactionId, type WriteContext } from '../../engine/write-plan
 import type { WrittenRecords } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
@@ -284,7 +285,9 @@ export class LocalRun<T> {
       // Whoever has locked a table or sequence may be about to set the counter.
       this.#reserved = NOT_RESERVED
       if (objects.some((request) => this.#holder.isBlocked(request))) return this.#lock(objects)
-      const hasFewLocks = missing.length > 0 && this.#holder.lockCount + missing.length <= DRAWING_LOCKS_MAX
+      // Such a command cannot escalate.
+      const most = Math.min(DRAWING_LOCKS_MAX, limits.sqlHolderLocks)
+      const hasFewLocks = missing.length > 0 && this.#holder.lockCount + missing.length <= most
       if (this.#hasPredicted || !hasFewLocks || !mayDrawWithLocks(call)) return this.#draw(draws)
       return this.#drawWithLocks(sequences.predictedDraws, objectsFirst(missing))
     }
