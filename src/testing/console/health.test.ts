@@ -8,7 +8,7 @@ import type { ConsoleGroupMetrics, ConsoleMetrics } from '../../console/wire.ts'
 function clusterWith(...replicas: readonly Partial<ConsoleGroupMetrics>[]): PolledCluster {
   const meta = { name: 'meta', leader: 'n1', term: 1, lag: 0 }
   const peers = replicas.map((_, at) => ({ name: `n${at + 1}`, isVoter: true, isUp: true }))
-  const common = { quorum: true, leader: 'n1', term: 1, peers, reasons: [] }
+  const common = { quorum: true, leader: 'n1', term: 1, peers, reasons: [], slots: [] }
   const members = replicas.map((replica) => ({
     figures: { ...common, groups: [meta, { ...meta, name: 'shard1', ...replica }] },
     backups: { state: 'off', problems: [] },
