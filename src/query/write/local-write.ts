@@ -114,7 +114,8 @@ export function* runLocalWrite(
     if (rowCountOf(plan) > 1 && step.suitsOperators) {
       const { prefersOperators, triedCost } = yield* estimateCost(host, call, { plans: [plan] })
       if (prefersOperators) throw new ExpensiveExpressions()
-      if (triedCost > RUN_COST_MAX) throw tooExpensive(rowCountOf(plan))
+      // A trial takes no locks and forecasts no commit, and a run that is ended has been in vain.
+      if (triedCost > 0.75 * RUN_COST_MAX) throw tooExpensive(rowCountOf(plan))
     }
     effect = yield* runWritePlanLocally(call, plan, isFinder(inputs), afterEvent && nowMs)
   } catch (thrown) {
