@@ -72,7 +72,7 @@ test('P11, P13: a node refuses what exceeds its bounds, stays within --memory, a
     for (const client of clients.toReversed()) client.close()
     await Promise.all(waits)
     await until('all locks are free', async () => (await ask(other, 'SELECT count(*) FROM pg_locks')) === '0')
-    // O17: a nearly empty table would be copied instead.
+    // An empty table would take a load instead.
     await ask(other, 'INSERT INTO t SELECT -generate_series(1, 2000)')
     const largest = `INSERT INTO t SELECT n, repeat('x', 700) FROM generate_series(1, ${limits.sqlCommitRows}) n`
     assert.equal(await ask(other, `BEGIN; ${largest}`), `INSERT 0 ${limits.sqlCommitRows}`)

@@ -82,11 +82,7 @@ export function* runExplain(
 }
 
 /** `call` has the explained statement. Throws SqlFailure. */
-export function explainGeneric(
-  host: QueryHost,
-  call: StatementCall,
-  options: ExplainOptions,
-): StatementResult {
+function explainGeneric(host: QueryHost, call: StatementCall, options: ExplainOptions): StatementResult {
   const { parsed, definitions, namespace } = call
   const { statement } = parsed
   const contextOf = (inputs: StatementInputs): PlanContext => ({

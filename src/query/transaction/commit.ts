@@ -66,7 +66,7 @@ export function* commitTransaction(
 // table with ON COMMIT DROP never reaches the cluster, and neither do the rows of one with ON COMMIT DELETE ROWS.
 
 /** Must be the last step before the commit is sent, because it removes rows that deferred checks have to see. */
-export function* applyOnCommit(run: TransactionWork): Pauses {
+function* applyOnCommit(run: TransactionWork): Pauses {
   const { transaction, isRequest } = run.call
   const { writeSet, draft } = transaction.state
   const definitions = transaction.schema.newest

@@ -123,10 +123,10 @@ function* escalateFromMark(call: TransactionCall, mark: AttemptMark, deadlock: u
   yield* lock(holder, call, holder.escalation.contested)
 }
 
-// Attempt marks: what a nested attempt loop restores. A Restart that reaches the statement's outermost loop ends its
-// own transaction, so a statement that must keep that, or its locks, returns to a mark instead.
-
-/** Must be created before the attempt. */
+/**
+ * What a nested attempt loop restores. It must be created before the attempt. A Restart that reaches the statement's
+ * outermost loop ends its own transaction, so a statement that must keep that, or its locks, returns to a mark instead.
+ */
 export class AttemptMark {
   readonly #call: TransactionCall
   readonly #state: TransactionState

@@ -141,7 +141,7 @@ export function outcomeOfCommit(
 }
 
 /** The net changes of the tables that are not private. */
-export function committedTables(
+function committedTables(
   { state: { writeSet, draft }, tables }: Pick<CommitContent, 'state' | 'tables'>,
   owner: string,
   meter?: Meter,

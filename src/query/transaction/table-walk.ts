@@ -40,7 +40,7 @@ const BATCH_BYTES = 2 * 1024 * 1024
 /** A GIN index may have an entry for each byte. */
 const GIN_BATCH_BYTES = 64 * 1024
 
-export function batchLimitsOf({ columns, indexes }: TableDefinition): { rows: number; bytes: number } {
+function batchLimitsOf({ columns, indexes }: TableDefinition): { rows: number; bytes: number } {
   const fitting = Math.ceil(BATCH_VALUES / (columns.length + 10 * indexes.length))
   return {
     rows: Math.min(BATCH_ROWS, limits.sqlChangedRows, fitting),

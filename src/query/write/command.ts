@@ -212,9 +212,6 @@ function memoFor(parts: readonly PartOrResult[]): Buffer {
   return memo.length > limits.keptReplyBytes ? NO_MEMO : memo
 }
 
-// Write plan requests: submits statements to the log as one command. It finds their missing inputs, sends the write
-// plans, and finds the inputs again if too much had changed by the time they were applied.
-
 export interface WritePlanRequestOptions {
   readonly deps: QueryDeps
   readonly call: StatementCall

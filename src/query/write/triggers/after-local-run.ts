@@ -80,7 +80,7 @@ export interface LastTrigger {
 const lastTriggers = new WeakMap<RunningStatement, LastTrigger>()
 
 /** For a statement that has written one row and has only its AFTER triggers left. endLastTrigger() must follow. */
-export function noteLastTrigger(
+function noteLastTrigger(
   call: TransactionCall,
   { afterRow, afterStatement }: EventTriggers,
 ): LastTrigger | null {
@@ -94,7 +94,7 @@ export function noteLastTrigger(
   return last
 }
 
-export function endLastTrigger({ control }: TransactionCall): void {
+function endLastTrigger({ control }: TransactionCall): void {
   lastTriggers.delete(control.statement)
 }
 

@@ -418,7 +418,7 @@ export class TriggerWriter implements RowWriter {
 }
 
 /** Returns the row that the triggers have returned for each, or null if one of them has skipped it. */
-export function* fireInstead(
+function* fireInstead(
   run: TriggerRun,
   event: EventTriggers,
   { verb, table: { columns } }: RowOperation,

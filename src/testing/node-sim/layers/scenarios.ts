@@ -145,7 +145,7 @@ export function untilGrowthIs(isRefused: boolean, { cluster }: LayerCluster): vo
 export function mergeOnFullDisk(names: readonly string[], layerMiB: number): void {
   const [memtableBytes, lowSpaceBytes] = [2 * MiB, 16 * MiB]
   const log = { segmentBytes: memtableBytes, memtableLogBytes: memtableBytes, trailingLogBytes: 0 }
-  // A nearly empty shared table would be copied instead.
+  // An empty shared table would take a load instead.
   withLayerCluster({ names, shards: 0, params: { ...log, memtableBytes, lowSpaceBytes } }, (it) => {
     let isCompactionBusy = false
     const undo = undoAll(
