@@ -53,7 +53,7 @@ describe('export, then import', () => {
   test('lets a lock and other leased keys expire when their lease would have', async () => {
     const post = async (path: string, body: object): Promise<{ id: number; lease: number }> => {
       const headers = { 'content-type': 'application/json' }
-      const response = await fetch(http(`../cli/${path}`), {
+      const response = await fetch(http(`../${path}`), {
         method: 'POST',
         headers,
         body: JSON.stringify(body),

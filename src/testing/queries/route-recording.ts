@@ -28,7 +28,7 @@ export const ROUTE_SCRIPTS: readonly RouteScript[] = [
 ]
 
 export function pathOfScript({ name }: RouteScript): string {
-  return fileURLToPath(new URL(`../../../src/testing/queries/${name}`, import.meta.url))
+  return fileURLToPath(new URL(name, import.meta.url))
 }
 
 const MARK = '-->'
