@@ -118,7 +118,10 @@ export class SqlDispatcher {
     if (foreignUse === 'rows') return yield* runQuery(deps, call, yield* planAsQuery(deps, call))
     if (foreignUse !== null || !mayBeCommand(call, plan)) {
       if (callerCommits(call, plan.uses)) requireTransaction(call)
-      return yield* inTransaction(deps, call, plan.table, localRunOrOperators(write))
+      const tried: LocalRunTried = {}
+      return yield* inTransaction(deps, call, plan.table, (own) =>
+        localRunOrOperators({ ...write, call: own }, tried),
+      )
     }
     const part = writePart(write)
     holdValues(write)
@@ -352,25 +355,29 @@ function givesWay(call: StatementCall, plan: PreparedWrite | null, thrown: unkno
   return isOfWritePlan(error) || (!needsFinalSeq && fitsInBatches(error, mayGrow))
 }
 
-/** The work of a write plan in a transaction. That may repeat it, and it then goes on with the operators. */
-function localRunOrOperators(write: RoutedWrite): (call: TransactionCall) => Pauses<StatementResult> {
-  const { deps, planned } = write
-  let obstacle: StatementError | null | undefined
-  return function* (call) {
-    if (obstacle === undefined) {
-      const mark = new AttemptMark(call)
-      const outcome = yield* runLocalWrite({ ...write, call })
-      if ('kind' in outcome) return outcome
-      const error = thrownError(outcome.thrown) ?? null
-      // The operators of a long write may need the room for a table lock.
-      const keepsLocks = error === null || !isSizeError(error)
-      if (!givesWay(call, planned.plan, outcome.thrown) || !(yield* mark.restore({ keepsLocks })))
-        throw outcome.thrown
-      obstacle = error
-    }
-    const query = yield* planAsQuery(deps, call)
-    return yield* runOperators(deps, call, query, obstacle !== null && hasTooManyRows(obstacle))
+/** Once a local run has given way, it has the error of that, or null. A repeated attempt goes on with the operators. */
+interface LocalRunTried {
+  obstacle?: StatementError | null
+}
+
+function* localRunOrOperators(
+  write: RoutedWrite & { readonly call: TransactionCall },
+  tried: LocalRunTried,
+): Pauses<StatementResult> {
+  const { deps, call, planned } = write
+  if (tried.obstacle === undefined) {
+    const mark = new AttemptMark(call)
+    const outcome = yield* runLocalWrite(write)
+    if ('kind' in outcome) return outcome
+    const error = thrownError(outcome.thrown) ?? null
+    // The operators of a long write may need the room for a table lock.
+    const keepsLocks = error === null || !isSizeError(error)
+    if (!givesWay(call, planned.plan, outcome.thrown) || !(yield* mark.restore({ keepsLocks })))
+      throw outcome.thrown
+    tried.obstacle = error
   }
+  const query = yield* planAsQuery(deps, call)
+  return yield* runOperators(deps, call, query, tried.obstacle !== null && hasTooManyRows(tried.obstacle))
 }
 
 /** A transaction can lose a deadlock or meet a conflict, which the command that it replaces could not. */

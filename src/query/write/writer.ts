@@ -345,27 +345,36 @@ export class TransactionWriter {
     // The rows of an upsert must be back before its next insert looks for a conflict.
     const hasLaterRows = this.isLarge && write.verb === 'update' && !this.isObserved
     const outcomes: Outcome[] = []
-    const takenOut = this.#takenOut
     let done = 0
-    function* runPart(part: readonly Row[]): Pauses {
-      try {
-        for (const outcome of yield* run(part)) outcomes.push(outcome)
-      } catch (thrown) {
-        // A later row may give the key up, as in SET id = id + 1.
-        const mayBeVacated = isUpdate && (hasLaterRows || done + part.length < rows.length)
-        if (!mayBeVacated || !isDuplicate(thrown) || takenOut.has(write)) throw thrown
-        takenOut.set(write, { write, chunks: [] })
-        return yield* runPart(part)
-      }
-      done += part.length
-    }
     yield* this.#batcher.each(rows, {
-      run: runPart,
-      after: (_result, _part, isLast) => (isLast ? NO_PAUSE : this.runs.pause()),
+      run: (part) =>
+        isUpdate && (hasLaterRows || done + part.length < rows.length)
+          ? this.#takingOut(write, part, run)
+          : run(part),
+      after: (results, part, isLast) => {
+        for (const outcome of results) outcomes.push(outcome)
+        done += part.length
+        return isLast ? NO_PAUSE : this.runs.pause()
+      },
       numbersRows: true,
     })
     if (isUpdate && !hasLaterRows && this.#takenOut.size > 0) yield* this.endWrite(write)
     return outcomes
+  }
+
+  /** A later row may give up a key that is taken, as in SET id = id + 1. From then on, old rows are only taken out. */
+  *#takingOut<Part, Result>(
+    write: RowOperation,
+    part: Part,
+    run: (part: Part) => Pauses<Result>,
+  ): Pauses<Result> {
+    try {
+      return yield* run(part)
+    } catch (thrown) {
+      if (!isDuplicate(thrown) || this.#takenOut.has(write)) throw thrown
+      this.#takenOut.set(write, { write, chunks: [] })
+      return yield* run(part)
+    }
   }
 
   /** L2: the second pass of an update that has found a key taken. */
