@@ -244,8 +244,7 @@ export class KeyConstraints {
   endActions(from: KeyCursor): KeyProgress | null {
     this.#checkUnique((key) => !this.#isDeferred(key))
     const progress = this.#takeSteps(from, Number.POSITIVE_INFINITY, (link, action, lost) => {
-      const isDue = from.pageSize === null || mayLeaveChildren(link, action)
-      if (isDue && !this.#isDeferred(link.key)) this.#restrict(link, lost, true)
+      if (mayLeaveChildren(link, action) && !this.#isDeferred(link.key)) this.#restrict(link, lost, true)
       return null
     })
     if (progress === null) this.#checkReferences(({ key }) => !this.#isDeferred(key))
@@ -267,10 +266,10 @@ export class KeyConstraints {
         const step = stepOf(link, i === 0)
         if (progress !== null || step < from.step || step > last || part.length === 0) continue
         const given = step === from.step ? from.ranges : null
-        const page = pageSize === null ? null : { size: pageSize, ranges: given }
+        const page = { size: pageSize, ranges: given }
         this.#page = page
         const due = take(link, action, part)
-        const ranges = page !== null && page.ranges !== given && page.ranges?.length ? page.ranges : null
+        const ranges = page.ranges !== given && page.ranges?.length ? page.ranges : null
         if (due !== null || ranges !== null)
           progress = { action: due, next: { step: ranges === null ? step + 1 : step, ranges, pageSize } }
       }

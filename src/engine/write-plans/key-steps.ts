@@ -13,8 +13,7 @@ export interface KeyCursor {
   readonly step: number
   /** What that step has yet to search for children; null if it has not begun. */
   readonly ranges: readonly ChildRange[] | null
-  /** Null if a step must find all its children at once. */
-  readonly pageSize: number | null
+  readonly pageSize: number
 }
 
 export function stepOf({ key }: KeyLink, isDeleted: boolean): number {
