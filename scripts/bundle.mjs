@@ -78,6 +78,8 @@ function bundle(entries, suffix, plugins = []) {
       format: 'esm',
       entryFileNames: `[name]${suffix}`,
       chunkFileNames: `[name]-[hash]${suffix}`,
+      // V8 keeps the source in memory, with two bytes for every character if a single one needs them.
+      charset: 'ascii',
       comments: { jsdoc: false },
     },
     logLevel: 'warn',

@@ -4,8 +4,9 @@
  */
 
 import assert from 'node:assert/strict'
+import { isAscii } from 'node:buffer'
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import { blocksOfPage } from '../testing/docs/code-blocks.ts'
@@ -87,6 +88,15 @@ describe('npm installs the program', { skip: lacksExecutables('npm', 'git') ?? f
     assert.notEqual(status, 0)
     assert.match(stderr, /npm pack, then npm install -g/)
   })
+})
+
+test('the bundle is ASCII, which V8 stores with one byte per character', () => {
+  const files = globSync('dist/program/*.js', { cwd: root })
+  assert.notEqual(files.length, 0)
+  assert.deepEqual(
+    files.filter((file) => !isAscii(readFileSync(join(root, file)))),
+    [],
+  )
 })
 
 test('the real package runs with only the files that it ships', {

@@ -35,6 +35,14 @@ test('the cache is replaced when the source changes, even to one of the same len
   assert.deepEqual([it.run(), it.run()], ['2 compiled', '2 cached'])
 })
 
+test('the cache has no bytecode of functions, which would take memory even if they never run', () => {
+  const it = new Installation()
+  const source = `() => ${'Math.random() + '.repeat(1_000)}1`
+  writeFileSync(it.script, source)
+  it.run()
+  assert.ok(readFileSync(it.file).length < source.length / 10)
+})
+
 test('an empty, truncated or damaged file is replaced', () => {
   const it = new Installation()
   it.run()

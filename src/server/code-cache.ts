@@ -1,6 +1,6 @@
 /**
- * Code cache: V8's bytecode for a script, stored in a file so that the next process need not compile it. Node.js has a
- * cache of its own only from version 22 on.
+ * Code cache: V8's bytecode for a script, stored in a file so that the next process need not parse it. Functions are
+ * still compiled at their first call. Most never run, and their bytecode would take 27 MiB in every node.
  *
  * V8 checks that the bytecode is of its own version and flags, but of the source it compares only the length, and it
  * crashes on damaged data. A file therefore ends with a checksum of source and bytecode. The cache is optional: after
@@ -19,7 +19,6 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { setFlagsFromString } from 'node:v8'
 import { Script } from 'node:vm'
 import { crc32 } from 'node:zlib'
 
@@ -42,7 +41,7 @@ export function compileCached(filename: string, directory: string): Script {
     const cachedData = readBytecode(path, sourceChecksum)
     if (cachedData !== undefined || !isOwner) return new Script(source, { filename, cachedData })
     accessSync(directory, constants.W_OK)
-    const script = compileEagerly(source, filename)
+    const script = new Script(source, { filename })
     writeBytecode(path, sourceChecksum, script.createCachedData())
     return script
   } catch {
@@ -81,15 +80,5 @@ function writeBytecode(path: string, sourceChecksum: number, bytecode: Buffer): 
     renameSync(temporary, path)
   } finally {
     rmSync(temporary, { force: true })
-  }
-}
-
-/** V8 normally compiles a function at its first call, which would leave most of them out of the cache. */
-function compileEagerly(source: string, filename: string): Script {
-  setFlagsFromString('--no-lazy')
-  try {
-    return new Script(source, { filename })
-  } finally {
-    setFlagsFromString('--lazy')
   }
 }

@@ -7,7 +7,7 @@ import { limits } from '../protocol/limits.ts'
 const MiB = 1024 * 1024
 
 /** The least that the code and its threads take, without the main thread's heap and buffers. */
-export const RESTING_BYTES = 110 * MiB
+export const RESTING_BYTES = 90 * MiB
 /** Under load the runtime also accumulates up to 200 MiB of garbage from commands, whatever the cache sizes are. */
 export const BASELINE_BYTES = 352 * MiB
 
