@@ -24,6 +24,32 @@ test('the heap may grow to three times its size before the next full collection'
   assert.ok(Math.abs(growth - 3) < 0.05, `it may grow to ${growth} times its size`)
 })
 
+test('the heap shrinks after an hour without work, and only once', () => {
+  const script = `
+    const { mock } = await import('node:test')
+    const { getHeapStatistics } = await import('node:v8')
+    const { shrinkWhenIdle } = await import(${TUNING})
+    mock.timers.enable({ apis: ['setInterval'] })
+    let work = 0
+    shrinkWhenIdle(() => work)
+    const shrinksIn = (minutes) => {
+      globalThis.kept = Array.from({ length: 500_000 }, (_, i) => ({ i }))
+      gc()
+      globalThis.kept = null
+      const before = getHeapStatistics().total_physical_size
+      for (let i = 0; i < minutes; i++) mock.timers.tick(60_000)
+      return getHeapStatistics().total_physical_size < before / 2
+    }
+    const results = [shrinksIn(59)]
+    work++
+    results.push(shrinksIn(60), shrinksIn(1), shrinksIn(180))
+    work++
+    console.log(...results, shrinksIn(61))`
+  const flags = ['--expose-gc', '--no-warnings', '--input-type=module', '--eval', script]
+  const output = execFileSync(process.execPath, flags, { encoding: 'utf8' })
+  assert.equal(output.trim(), 'false false true false true')
+})
+
 test('objects are allocated in the young generation, however many of their kind have survived', () => {
   const isYoungAfter = (setUp: string): string => {
     const script = `

@@ -40,6 +40,7 @@ const FULL_HEAP_SHARE = 2 / 3
 const HEAP_RESERVE_BYTES = 128 * MiB
 /** A check of the budget holds for this multiple of its duration. Refused clients may retry without end. */
 const CHECK_HOLDS = { over: 30, within: 2 }
+const IDLE_MINUTES = 60
 
 /**
  * A small buffer keeps its whole slab of Node's pool in memory. With the default of 64 KiB, a command that keeps a few
@@ -60,6 +61,21 @@ export function letHeapGrow(): void {
  */
 export function allocateYoung(): void {
   setFlagsFromString('--no-allocation-site-pretenuring')
+}
+
+/**
+ * Returns the memory of garbage to the system once `work`, a counter, has not changed for an hour. Most optimized code
+ * goes with it, so this does not happen again until there has been more work.
+ */
+export function shrinkWhenIdle(work: () => number): void {
+  let seen = work()
+  let idleMinutes = 0
+  setInterval(() => {
+    const now = work()
+    idleMinutes = now === seen ? idleMinutes + 1 : 0
+    seen = now
+    if (idleMinutes === IDLE_MINUTES) collect({ type: 'major', flavor: 'last-resort' })
+  }, 60_000).unref()
 }
 
 /**

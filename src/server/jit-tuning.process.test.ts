@@ -27,6 +27,29 @@ test('small functions are inlined, however many a request calls', () => {
   assert.equal(inlinedCalls('optimizeSmallFunctions()'), CALLS)
 })
 
+function callsUntilOptimized(setUp: string): number {
+  const script = `
+    const { optimizeSooner } = await import(${JSON.stringify(new URL('./jit-tuning.ts', import.meta.url).href)})
+    ${setUp}
+    const step = (x) => ((x + 1) ^ (x + 2) ^ (x + 3) ^ (x + 4) ^ (x + 5) ^ (x + 6)) & 255
+    function count() {
+      let calls = 0
+      while (!%ActiveTierIsTurbofan(step) && calls < 100_000) step(calls++)
+      return calls
+    }
+    %NeverOptimizeFunction(count)
+    console.log(count())`
+  const flags = ['--allow-natives-syntax', '--no-concurrent-recompilation', '--input-type=module']
+  const { stdout, stderr } = spawnSync(process.execPath, [...flags, '--eval', script], { encoding: 'utf8' })
+  assert.equal(stderr, '')
+  return Number.parseInt(stdout, 10)
+}
+
+test('a function is optimized after fewer than half as many calls', () => {
+  const [usual, tuned] = [callsUntilOptimized(''), callsUntilOptimized('optimizeSooner()')]
+  assert.ok(tuned < usual / 2, `${tuned} calls instead of ${usual}`)
+})
+
 function shrinksWhenIdle(setUp: string, ms: number): boolean {
   const script = `
     const { keepCodeThroughPauses } = await import(${JSON.stringify(new URL('./jit-tuning.ts', import.meta.url).href)})

@@ -4,21 +4,29 @@
  */
 import { setFlagsFromString } from 'node:v8'
 
-/** Functions with less bytecode are inlined regardless of their caller's budget. The default is 27 bytes. */
+/** Functions with less bytecode are inlined regardless of their caller's budget. The default is 30 bytes. */
 const SMALL_FUNCTION_BYTES = 100
-
-const IDLE_MS = 10 * 60_000
+/** Most functions run once in a request, so they would wait for thousands of requests. The default is 3,000 calls. */
+const HOT_CALLS = 1_000
+/** The longest delay that V8 accepts, about 25 days. Each full GC starts it again. */
+const NEVER_MS = 2 ** 31 - 1
 
 /**
  * By default, V8 shrinks the heap after 8 s of little work. That also discards the optimized code for all objects of
- * which none is alive, such as transactions, and the next burst of requests starts at a third of the speed.
+ * which none is alive, such as transactions, and the next burst of requests starts at a third of the speed. The flag
+ * that turns this off is only read at startup. shrinkWhenIdle() in gc-tuning.ts returns the memory instead.
  */
 export function keepCodeThroughPauses(): void {
-  setFlagsFromString(`--memory-reducer-delay-ms=${IDLE_MS}`)
-  setFlagsFromString(`--gc-memory-reducer-start-delay-ms=${IDLE_MS}`)
+  setFlagsFromString(`--memory-reducer-delay-ms=${NEVER_MS}`)
+  setFlagsFromString(`--gc-memory-reducer-start-delay-ms=${NEVER_MS}`)
 }
 
 /** Applies to all threads, and to whatever is optimized from now on. */
 export function optimizeSmallFunctions(): void {
   setFlagsFromString(`--max-inlined-bytecode-size-small=${SMALL_FUNCTION_BYTES}`)
+}
+
+/** Applies to all threads. It costs more time in the compiler during the first thousand requests. */
+export function optimizeSooner(): void {
+  setFlagsFromString(`--invocation-count-for-turbofan=${HOT_CALLS}`)
 }

@@ -37,9 +37,10 @@ import {
   collectWithin,
   hasHeapRoom,
   letHeapGrow,
+  shrinkWhenIdle,
   useSmallSlabs,
 } from './gc-tuning.ts'
-import { keepCodeThroughPauses, optimizeSmallFunctions } from './jit-tuning.ts'
+import { keepCodeThroughPauses, optimizeSmallFunctions, optimizeSooner } from './jit-tuning.ts'
 import { fileJobCatalogModule, jobCatalogModule } from './job-catalog.ts'
 import { LiveConfig, type LiveParts } from './live-config.ts'
 import { type NodeLog, type NodeLogLevel, openLog } from './logging.ts'
@@ -286,7 +287,7 @@ class NodeProcess {
       })
       this.#frontends = frontends
       if (this.#movablePorts.length > 0) writeContainerPorts(frontends)
-      this.#tuneRuntime()
+      this.#tuneRuntime(node, frontends)
       node.setAddresses(
         advertiseRedis || `${bracketed(host)}:${frontends.redisPort}`,
         this.#isClosed('httpPort') ? '' : advertiseHttp || `${bracketed(host)}:${frontends.httpPort}`,
@@ -317,10 +318,15 @@ class NodeProcess {
   }
 
   /** Once a flag has changed, V8 rejects the bytecode built into Node.js, which doubles the cost of a new thread. */
-  #tuneRuntime(): void {
+  #tuneRuntime({ groups }: Node, { frontend }: Frontends): void {
     allocateYoung()
     optimizeSmallFunctions()
+    optimizeSooner()
     keepCodeThroughPauses()
+    // A follower is in use even if it has no clients.
+    shrinkWhenIdle(() =>
+      groups.all.reduce((sum, group) => sum + group.position().appliedIndex, frontend.stats.commands),
+    )
     if (this.#config.memory === 0) letHeapGrow()
   }
 
