@@ -29,6 +29,7 @@
  *   npm run bench -- --spill            a sort, a grouping and a join of 1 GB, or --megabytes N (spill-bench.ts)
  *   npm run bench -- --tpch             22 queries derived from TPC-H, compared with PostgreSQL (tpch/tpch-bench.ts)
  *   npm run bench -- --app              the statements of ORMs and queues, compared with PostgreSQL (app/app-bench.ts)
+ *   npm run bench -- --transactions     applications' write transactions, against PostgreSQL (app/transaction-bench.ts)
  *   npm run bench -- --vectors          exact vector search, compared with pgvector (vector-bench.ts)
  *   npm run bench -- --embeddings FILE  vector indexes, compared with pgvector's (vector-index-bench.ts)
  *   npm run bench -- --search           GIN indexes on 200,000 documents, against PostgreSQL (search/search-bench.ts)
@@ -47,7 +48,7 @@
  * --tpch takes --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next
  * run. --tpcb takes --rounds N, --scale N and --protocol simple|extended|prepared.
  * --app takes --rounds N, --seconds N, --folder DIR, --queries PREFIX,PREFIX…, --schema FILE and --statements FILE.
- * With --queries transaction, it runs only an ORM's transaction on three nodes (app/transaction-bench.ts). That part
+ * --transactions takes --rounds N, --seconds N, --nodes 1|3 and --queries checkout,orm,mastodon,gitea,job,cascade. It
  * and --bullmq take --turns OTHER to add another build.
  * --distance takes --rounds N and --turns OTHER.
  * --eviction takes --rounds N and --queries lru,lfu,rate,disk.
@@ -112,7 +113,7 @@ const { values } = parseArgs({
     quick: { type: 'boolean', default: false },
     json: { type: 'string', default: '' },
     turns: { type: 'string', multiple: true, default: [] },
-    rounds: { type: 'string', default: '5' },
+    rounds: { type: 'string' },
     distance: { type: 'boolean', default: false },
     growth: { type: 'boolean', default: false },
     folder: { type: 'string', default: '' },
@@ -154,6 +155,7 @@ const { values } = parseArgs({
     megabytes: { type: 'string' },
     tpch: { type: 'boolean', default: false },
     app: { type: 'boolean', default: false },
+    transactions: { type: 'boolean', default: false },
     schema: { type: 'string' },
     statements: { type: 'string' },
     scale: { type: 'string' },
@@ -177,17 +179,15 @@ function positive(
   return number
 }
 
-async function appBenches(rounds: number, share: number): Promise<readonly object[]> {
+function applicationBench(rounds: number, share: number): Promise<readonly object[]> {
   const { schema, statements, folder, quick, turns } = values
-  const named = values.queries?.split(',')
-  const queries = named?.filter((name) => name !== 'transaction')
-  const ms = 1_000 * positive('seconds', 0.25) * share
-  const rows: object[] = []
-  if (queries?.length !== 0)
-    rows.push(...(await appBench({ schema, statements, queries, rounds, ms, folder }, console.log)))
-  if (named?.includes('transaction') ?? statements === undefined)
-    rows.push(...(await transactionBench({ rounds, seconds: quick ? 1 : 2, other: turns[0] }, console.log)))
-  return rows
+  const queries = values.queries?.split(',')
+  if (values.app) {
+    const ms = 1_000 * positive('seconds', 0.25) * share
+    return appBench({ schema, statements, queries, rounds, ms, folder }, console.log)
+  }
+  const [nodes, seconds] = [positive('nodes'), positive('seconds', quick ? 1 : 2)]
+  return transactionBench({ nodes, other: turns[0], queries, rounds, seconds, share }, console.log)
 }
 
 const { embeddings } = values
@@ -198,11 +198,11 @@ function bench(): Promise<readonly object[]> {
   const print = console.log
   const seconds = quick ? 1 : 3
   const share = quick ? 0.1 : 1
-  const [rounds, minutes] = [positive('rounds'), positive('minutes')]
+  const [rounds, minutes] = [positive('rounds', values.transactions ? 3 : 5), positive('minutes')]
   if (values.shards) return shardsBench({ others: turns, rounds, ms: quick ? 300 : 2_000 }, share, print)
   if (values['redis-cluster']) return redisClusterBench(rounds, quick ? 300 : 2_000, print)
   if (values['scale-out']) return scaleOutBench(rounds, share, print)
-  if (values.distance) return distanceBench({ rounds, seconds: quick ? 1 : 2, other: turns[0] }, print)
+  if (values.distance) return distanceBench({ rounds, seconds: quick ? 1 : 2, share, other: turns[0] }, print)
   if (values.eviction) return evictionBench({ rounds, share, parts: values.queries?.split(',') }, print)
   if (values.changes) return changesBench(rounds, print)
   if (values.large || values.migrations) {
@@ -219,7 +219,7 @@ function bench(): Promise<readonly object[]> {
     const queries = values.queries?.split(',')
     return ddlBench({ rounds, partitions: 1_000 * share, queries, other: turns[0] }, print)
   }
-  if (values.app) return appBenches(rounds, share)
+  if (values.app || values.transactions) return applicationBench(rounds, share)
   if (values.bullmq) return bullmqBench({ rounds, jobs: 5_000 * share, other: turns[0] }, print)
   if (turns.length > 0) return interleavedBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)
   if (growth) {

@@ -74,26 +74,22 @@ export async function withKvorum<T>(
   size: number,
   use: (target: PortTarget, cluster: TestCluster) => Promise<T>,
   flags: Readonly<Record<string, string>> = {},
-  entry?: string,
-  link?: ClusterOptions['link'],
+  options: Pick<ClusterOptions, 'entry' | 'link' | 'hosts'> = {},
 ): Promise<T> {
   const first = await freePorts(size)
   const nodeFlags = Array.from({ length: size }, (_, at) => ({ 'postgres-port': first + at }))
-  return withCluster(
-    { size, flags, nodeFlags, ...(entry && { entry }), ...(link && { link }) },
-    async (cluster) => {
-      const leaderPort = async (): Promise<number> => first + cluster.nodes.indexOf(await cluster.leader())
-      const pids = cluster.nodes.map(({ pid }) => pid)
-      const target: PortTarget = {
-        name: size === 1 ? 'One node' : 'Three nodes',
-        port: await leaderPort(),
-        leaderPort,
-        followerPort: async () => first + (((await leaderPort()) - first + 1) % size),
-        user: 'root',
-        cpuUs: () => cpuUs(pids),
-        peakBytes: () => Math.max(...pids.map((pid) => memoryBytes(pid, 'VmHWM'))),
-      }
-      return use(target, cluster)
-    },
-  )
+  return withCluster({ size, flags, nodeFlags, ...options }, async (cluster) => {
+    const leaderPort = async (): Promise<number> => first + cluster.nodes.indexOf(await cluster.leader())
+    const pids = cluster.nodes.map(({ pid }) => pid)
+    const target: PortTarget = {
+      name: size === 1 ? 'One node' : 'Three nodes',
+      port: await leaderPort(),
+      leaderPort,
+      followerPort: async () => first + (((await leaderPort()) - first + 1) % size),
+      user: 'root',
+      cpuUs: () => cpuUs(pids),
+      peakBytes: () => Math.max(...pids.map((pid) => memoryBytes(pid, 'VmHWM'))),
+    }
+    return use(target, cluster)
+  })
 }

@@ -85,7 +85,7 @@ export function ddlBench(options: DdlOptions, print: Print): Promise<object[]> {
       const run = (...others: PortTarget[]): Promise<object[]> =>
         compare([postgres, node, ...others], options, print)
       if (other === undefined) return run()
-      return withKvorum(1, (target) => run({ ...target, name: other }), {}, entryOf(other))
+      return withKvorum(1, (target) => run({ ...target, name: other }), {}, { entry: entryOf(other) })
     }),
   )
 }

@@ -25,7 +25,10 @@ interface CountedColumn {
   readonly roundTrips: readonly number[]
 }
 
-export async function distanceBench(options: TransactionBenchOptions, print: Print): Promise<object[]> {
+export async function distanceBench(
+  options: Omit<TransactionBenchOptions, 'nodes' | 'queries'>,
+  print: Print,
+): Promise<object[]> {
   const { other, rounds } = options
   const columns = [...(await countedColumns(3, rounds)), ...(await countedColumns(5, rounds))]
   if (other !== undefined) columns.push(...(await countedColumns(3, rounds, other)))
@@ -38,7 +41,7 @@ export async function distanceBench(options: TransactionBenchOptions, print: Pri
   const rows: object[] = [...columns]
   for (const rttMs of COMPARED_RTTS_MS) {
     print(`Through a follower, with a round trip of ${rttMs} ms`)
-    rows.push(...(await transactionBench({ ...options, rttMs }, print)))
+    rows.push(...(await transactionBench({ ...options, nodes: 3, queries: ['orm'], rttMs }, print)))
   }
   return rows
 }
@@ -60,8 +63,7 @@ function countedColumns(size: number, rounds: number, other?: string): Promise<C
       return columns
     },
     {},
-    other && entryOf(other),
-    link,
+    { link, ...(other && { entry: entryOf(other) }) },
   )
 }
 

@@ -75,7 +75,7 @@ export function routinesBench(options: RoutinesOptions, print: Print): Promise<o
         return [...writes, ...(await compareLoops(targets, options, print))]
       }
       if (other === undefined) return run([])
-      return withKvorum(1, (target) => run([{ ...target, name: other }]), {}, entryOf(other))
+      return withKvorum(1, (target) => run([{ ...target, name: other }]), {}, { entry: entryOf(other) })
     }),
   )
 }

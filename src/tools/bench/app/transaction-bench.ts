@@ -1,116 +1,219 @@
 /**
- * Transaction benchmark (`npm run bench -- --app --queries transaction`): an ORM's ordinary transaction, unprepared and
- * one statement at a time, on PostgreSQL with a synchronous standby and on the leader of three nodes, interleaved.
- * With a distance between the servers, it goes through a follower instead.
+ * Transaction benchmark (`npm run bench -- --transactions`): the write transactions of applications, which pgbench
+ * sends one statement at a time to PostgreSQL and to the leader, interleaved. Each workload gets new servers, so its
+ * first transactions show how fast a node warms up. With a distance between the servers, it goes through a follower.
  */
 
 import assert from 'node:assert/strict'
-import { ask, type PortTarget, withKvorum } from '../../../testing/load/port-targets.ts'
-import { withSynchronousStandby } from '../../../testing/postgres/postgres-server.ts'
+import { readFileSync } from 'node:fs'
+import { ask, untilIdle } from '../../../testing/load/port-targets.ts'
 import { interleave } from '../interleave.ts'
-import { entryOf } from '../interleaved-bench.ts'
 import { type Print, printTable, withCommas } from '../markdown-table.ts'
-import { type PgbenchReport, runPgbench } from '../pgbench.ts'
+import { runPgbench } from '../pgbench.ts'
+import { schemaStatements } from './statements.ts'
+import {
+  type TransactionServer,
+  type TransactionServerOptions,
+  withTransactionServers,
+} from './transaction-servers.ts'
 
-export interface TransactionBenchOptions {
+export interface TransactionBenchOptions extends TransactionServerOptions {
+  /** The names of the workloads. The default is all. */
+  readonly queries: readonly string[] | undefined
   readonly rounds: number
+  /** The length of one run. */
   readonly seconds: number
-  /** Another built checkout to compare with. */
-  readonly other: string | undefined
-  /** The round trip between the nodes, and to the standby. The default is that of loopback. */
-  readonly rttMs?: number
+  /** The share of the warm-up that is run. */
+  readonly share: number
 }
 
-const CLIENTS = [1, 16]
-/** The transactions before the measurement, for each second of a run. V8 optimizes their code meanwhile. */
-const WARM_UP = 4_000
+/** Its pgbench script is transactions/NAME.sql, and its schema transactions/NAME-schema.sql. */
+interface TransactionWorkload {
+  readonly protocol: 'simple' | 'extended' | 'prepared'
+  /** The transactions before the other measurements. V8 optimizes their code meanwhile. */
+  readonly warmUp: number
+  /** Queries whose result grows by one with each transaction. */
+  readonly counts: readonly string[]
+}
+
+const WORKLOADS: Readonly<Record<string, TransactionWorkload>> = {
+  checkout: {
+    protocol: 'extended',
+    warmUp: 10_000,
+    counts: ['count(*) FROM events', 'count(*) FROM items', '-sum(stock) FROM products'],
+  },
+  orm: {
+    protocol: 'extended',
+    warmUp: 10_000,
+    counts: ['count(*) FROM comments', 'sum(comment_count) FROM issues'],
+  },
+  mastodon: {
+    protocol: 'prepared',
+    warmUp: 4_000,
+    counts: [
+      'count(uri) FROM statuses',
+      'count(*) FROM statuses_tags',
+      'sum(statuses_count) FROM account_stats',
+    ],
+  },
+  gitea: { protocol: 'simple', warmUp: 4_000, counts: ['count(*) FROM comment', 'count(*) FROM action'] },
+  job: { protocol: 'extended', warmUp: 4_000, counts: ['sum(attempts) FROM jobs'] },
+  cascade: { protocol: 'extended', warmUp: 4_000, counts: ['sum(revision) FROM carts'] },
+}
+
+const CLIENTS = 16
 const DISTANT_WARM_UP_CLIENTS = 96
-const [USERS, ISSUES] = [1_000, 10_000]
+/** The warm-up alternates between the servers too. */
+const WARM_UP_SLICES = 5
 
-const TRANSACTION_SCHEMA: readonly string[] = [
-  'CREATE TABLE users (id serial PRIMARY KEY, email varchar(254) NOT NULL UNIQUE, name text NOT NULL)',
-  `CREATE TABLE issues (id bigserial PRIMARY KEY, author_id int NOT NULL REFERENCES users, state text NOT NULL,
-    title text NOT NULL, comment_count int NOT NULL DEFAULT 0, created_at timestamptz NOT NULL DEFAULT now())`,
-  `CREATE TABLE comments (id bigserial PRIMARY KEY, issue_id bigint NOT NULL REFERENCES issues ON DELETE CASCADE,
-    author_id int NOT NULL REFERENCES users, body text NOT NULL, created_at timestamptz NOT NULL DEFAULT now())`,
-  'CREATE INDEX ON issues (author_id)',
-  'CREATE INDEX ON issues (state, created_at)',
-  'CREATE INDEX ON comments (issue_id, created_at)',
-  'CREATE INDEX ON comments (author_id)',
-  `INSERT INTO users (email, name) SELECT g || '@example.com', 'User ' || g FROM generate_series(1, ${USERS}) g`,
-  ...Array<string>(ISSUES / USERS).fill(`INSERT INTO issues (author_id, state, title)
-    SELECT g, 'open', 'Issue ' || md5(g::text) FROM generate_series(1, ${USERS}) g`),
-  'ANALYZE',
-]
+/** All but the rate are for one transaction. */
+interface TransactionStats {
+  readonly perSecond: number
+  readonly serverCpuUs: number
+  readonly allocatedBytes: number
+  readonly syncs: number
+}
 
-const TRANSACTION_SCRIPT = `\\set issue random(1, ${ISSUES})
-\\set author random(1, ${USERS})
-BEGIN;
-INSERT INTO comments (issue_id, author_id, body) VALUES (:issue, :author, 'Looks good to me') RETURNING id;
-UPDATE issues SET comment_count = comment_count + 1 WHERE id = :issue;
-COMMIT;`
+/** A row of the printed table, with a value for each server. */
+interface TransactionRow {
+  readonly measure: string
+  readonly values: readonly number[]
+}
 
-export function transactionBench(options: TransactionBenchOptions, print: Print): Promise<object[]> {
-  const { other, rttMs = 0 } = options
-  const link = rttMs === 0 ? undefined : { delayMs: rttMs / 2, isPrecise: true }
-  const withNodes = (entry: string | undefined, use: (target: PortTarget) => Promise<object[]>) =>
-    withKvorum(3, use, {}, entry, link)
-  const withPeer = (peer: PortTarget): Promise<object[]> =>
-    withNodes(undefined, (three) => {
-      if (other === undefined) return compare([peer, three], options, print)
-      return withNodes(entryOf(other), (target) =>
-        compare([peer, three, { ...target, name: other }], options, print),
-      )
+type RunWorkload = (
+  server: TransactionServer,
+  clients: number,
+  ...length: string[]
+) => Promise<TransactionStats>
+
+export async function transactionBench(options: TransactionBenchOptions, print: Print): Promise<object[]> {
+  const { queries = Object.keys(WORKLOADS), rttMs = 0 } = options
+  const selected = queries.map((name) => ({
+    name,
+    workload: WORKLOADS[name] ?? assert.fail(`--queries takes ${Object.keys(WORKLOADS)}, not "${name}"`),
+  }))
+  const results: object[] = []
+  for (const { name, workload } of selected) {
+    await withTransactionServers(options, async (servers) => {
+      const rows = await compare(servers, name, workload, options)
+      const names = servers.map((server) => server.name)
+      printRows(`${name}, ${workload.protocol}`, names, rows, print)
+      results.push(...rows.map((row) => ({ workload: name, rttMs, servers: names, ...row })))
     })
-  return withSynchronousStandby(
-    ({ port }, cpuUs) =>
-      withPeer({ name: 'PostgreSQL with standby', port, user: 'postgres', cpuUs, peakBytes: null }),
-    link?.delayMs,
-  )
+  }
+  return results
 }
 
 async function compare(
-  targets: readonly PortTarget[],
-  { rounds, seconds, rttMs = 0 }: TransactionBenchOptions,
-  print: Print,
-): Promise<object[]> {
-  const committed = new Map<PortTarget, number>()
-  const run = async (target: PortTarget, clients: number, ...length: string[]): Promise<PgbenchReport> => {
-    const port = (await (rttMs === 0 ? target.leaderPort : target.followerPort)?.()) ?? target.port
-    const report = await runPgbench(
-      { ...target, port },
-      ['-M', 'extended', '-c', `${clients}`, ...length],
-      TRANSACTION_SCRIPT,
+  servers: readonly TransactionServer[],
+  name: string,
+  { protocol, warmUp, counts }: TransactionWorkload,
+  { rounds, seconds, share, rttMs = 0 }: TransactionBenchOptions,
+): Promise<TransactionRow[]> {
+  const read = (file: string): string =>
+    readFileSync(new URL(`transactions/${file}`, import.meta.url), 'utf8')
+  const countsOn = (server: TransactionServer): Promise<number[]> =>
+    Array.fromAsync(counts, async (query) => Number(await ask(server, `SELECT ${query}`)))
+  const expected = new Map<TransactionServer, number[]>()
+  const idleMiB: number[] = []
+  for (const server of servers) {
+    await untilIdle(server)
+    idleMiB.push((await server.counters()).residentBytes / 2 ** 20)
+    await ask(server, ...schemaStatements(read(`${name}-schema.sql`)), 'ANALYZE')
+    expected.set(server, await countsOn(server))
+  }
+  const run: RunWorkload = async (server, clients, ...length) => {
+    const port = (await (rttMs === 0 ? server.leaderPort : server.followerPort)?.()) ?? server.port
+    const args = ['-M', protocol, '-c', `${clients}`, ...length]
+    const before = await server.counters()
+    const { committed, failed, perSecond, serverCpuUs } = await runPgbench(
+      { ...server, port },
+      args,
+      read(`${name}.sql`),
     )
-    assert.equal(report.failed, 0, `${target.name}: failed transactions`)
-    committed.set(target, (committed.get(target) ?? 0) + report.committed)
-    return report
+    const after = await server.counters()
+    assert.equal(failed, 0, `${server.name}: failed transactions`)
+    expected.set(server, expected.get(server)?.map((count) => count + committed) ?? [])
+    const allocatedBytes = (after.allocatedBytes - before.allocatedBytes) / committed
+    return { perSecond, serverCpuUs, allocatedBytes, syncs: (after.syncs - before.syncs) / committed }
   }
-  const most = rttMs === 0 ? Math.max(...CLIENTS) : DISTANT_WARM_UP_CLIENTS
-  for (const target of targets) {
-    await ask(target, ...TRANSACTION_SCHEMA)
-    await run(target, most, '-t', `${Math.ceil((WARM_UP * seconds) / most)}`)
+  const rows = [
+    { measure: 'New idle node, MiB', values: idleMiB },
+    ...(await warmUpRows(servers, run, warmUp * share, rttMs === 0 ? CLIENTS : DISTANT_WARM_UP_CLIENTS)),
+    // The busier runs come first, because they complete the warm-up sooner.
+    ...(await steadyRows(servers, run, CLIENTS, rounds, seconds)),
+    ...(await steadyRows(servers, run, 1, rounds, seconds)),
+  ]
+  for (const server of servers)
+    assert.deepEqual(await countsOn(server), expected.get(server), `${server.name}: ${counts.join('; ')}`)
+  return rows
+}
+
+async function warmUpRows(
+  servers: readonly TransactionServer[],
+  run: RunWorkload,
+  count: number,
+  clients: number,
+): Promise<TransactionRow[]> {
+  const perClient = Math.ceil(count / WARM_UP_SLICES / clients)
+  const perSlice = perClient * clients
+  const totals = servers.map((server) => ({ server, seconds: 0, cpuSeconds: 0 }))
+  for (let slice = 0; slice < WARM_UP_SLICES; slice++) {
+    for (const total of totals) {
+      const { perSecond, serverCpuUs } = await run(total.server, clients, '-t', `${perClient}`)
+      total.seconds += perSlice / perSecond
+      total.cpuSeconds += (perSlice * serverCpuUs) / 1e6
+    }
   }
-  const results = []
-  for (const clients of CLIENTS) {
-    const measured = await interleave(rounds, targets, (target) => run(target, clients, '-T', `${seconds}`))
-    const peerRate = measured[0]?.[1].perSecond ?? 1
-    for (const [{ name }, { perSecond, serverCpuUs }] of measured)
-      results.push({ name, rttMs, clients, perSecond, ratio: perSecond / peerRate, serverCpuUs })
+  const first = `First ${withCommas(perSlice * WARM_UP_SLICES)}, ${clients} clients`
+  return [
+    { measure: `${first}, s`, values: totals.map(({ seconds }) => seconds) },
+    { measure: `${first}, CPU s`, values: totals.map(({ cpuSeconds }) => cpuSeconds) },
+  ]
+}
+
+async function steadyRows(
+  servers: readonly TransactionServer[],
+  run: RunWorkload,
+  clients: number,
+  rounds: number,
+  seconds: number,
+): Promise<TransactionRow[]> {
+  const measured = await interleave(
+    rounds,
+    servers,
+    (server) => run(server, clients, '-T', `${seconds}`),
+    false,
+  )
+  const row = (unit: string, pick: (stats: TransactionStats) => number): TransactionRow => ({
+    measure: `${clients === 1 ? 'One client' : `${clients} clients`}, ${unit}`,
+    values: measured.map(([, stats]) => pick(stats)),
+  })
+  return [
+    row('per second', ({ perSecond }) => perSecond),
+    row('CPU µs each', ({ serverCpuUs }) => serverCpuUs),
+    row('KiB allocated each', ({ allocatedBytes }) => allocatedBytes / 1024),
+    row('syncs each', ({ syncs }) => syncs),
+  ]
+}
+
+/** The ratios are those of this build, which is the second server, to each of the others. */
+function printRows(
+  title: string,
+  names: readonly string[],
+  rows: readonly TransactionRow[],
+  print: Print,
+): void {
+  const cell = (value: number): string => {
+    if (Number.isNaN(value)) return ''
+    return value < 100 ? value.toFixed(2) : withCommas(value)
   }
-  for (const target of targets)
-    for (const query of ['SELECT count(*) FROM comments', 'SELECT sum(comment_count) FROM issues'])
-      assert.equal(Number(await ask(target, query)), committed.get(target), `${target.name}: ${query}`)
   printTable(
-    ['Server', 'Clients', 'Transactions/s', 'Ratio to PostgreSQL', 'Server CPU (µs/transaction)'],
-    results.map(({ name, clients, perSecond, ratio, serverCpuUs }) => [
-      name,
-      `${clients}`,
-      withCommas(perSecond),
-      ratio.toFixed(2),
-      withCommas(serverCpuUs),
-    ]),
+    [title, ...names, ...names.toSpliced(1, 1).map((name) => `÷ ${name}`)],
+    rows.map(({ measure, values }) => {
+      const ratios = values.toSpliced(1, 1).map((value) => (values[1] ?? Number.NaN) / value)
+      return [measure, ...[...values, ...ratios].map(cell)]
+    }),
     print,
   )
-  return results
 }
