@@ -56,6 +56,8 @@ export interface Group {
 
   /** Waits until `state` is as recent as a read with these options requires; a linearizable one uses ReadIndex (R3). */
   readBarrier(options: ExecuteOptions, done: (error: ErrorCode | null) => void): void
+  /** R23: waits until the lock commands applied so far are durable, with their sequence values and transaction ids. */
+  syncLocks(done: () => void): void
   /**
    * Opens a read snapshot: pins the stored state after a read barrier. During `done`, `state` is at the same entry as
    * the snapshot, which the caller must release. Snapshots retain memtables, and are evicted when they retain too much.

@@ -103,6 +103,7 @@ export class GroupStores {
           resources: this.#resources,
           filePrefix: filePrefix(identity, group, log.replicas().get(group)?.generation ?? 0),
           pendingInstall: install?.manifest ?? null,
+          syncLog: (synced) => log.syncDeferred(synced),
           log: (level, message, fields) => logger[level](message, fields),
         },
         (error, store) => {

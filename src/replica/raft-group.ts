@@ -267,6 +267,10 @@ export class RaftGroup implements Group {
     this.execute(stateCommand(0), options, ({ error }) => done(error))
   }
 
+  syncLocks(done: () => void): void {
+    this.#options.log.syncDeferred(done)
+  }
+
   snapshot(options: SnapshotOptions, done: (snapshot: PinnedState | ErrorCode) => void): void {
     const { isProtected = false, barrier = stateCommand(0) } = options
     const { clock, store } = this.#options

@@ -8,6 +8,7 @@ import type { RetainedLog } from '../api/group.ts'
 import { initialHolders } from '../engine/shards/placement.ts'
 import { assert } from '../lib/assert.ts'
 import { codedError } from '../lib/coded-error.ts'
+import type { Entry } from '../protocol/entry.ts'
 import { limits } from '../protocol/limits.ts'
 import type { PeerId } from '../protocol/members.ts'
 import { RaftCore } from '../raft/core.ts'
@@ -20,6 +21,7 @@ import { Applier } from './applier.ts'
 import { ApplyLag } from './apply-lag.ts'
 import { ClientSide, type LeaderLink } from './clients/client-side.ts'
 import { ClusterEntries } from './cluster-entries.ts'
+import { hasOnlyLocks } from './durable/lock-entries.ts'
 import { LogRetention } from './durable/log-retention.ts'
 import { Persister } from './durable/persister.ts'
 import { SnapshotInstaller } from './durable/snapshot-installer.ts'
@@ -243,10 +245,10 @@ export class Replica {
       const ready = this.core.takeReady()
       this.#noteRole()
       for (const message of ready.messages) this.#sendMessage(message)
-      this.#persister.take(ready)
       this.prefetcher.onEntries(ready.entries)
       const [first] = ready.entries
       if (first !== undefined) this.stages.onAppended(first.index, ready.entries.at(-1)?.index ?? 0, nowMs)
+      this.#persister.take(ready, first !== undefined && this.mayDefer(ready.entries))
       this.stages.onCommitted(this.core.commitIndex, nowMs)
       this.leaderSide.announcer.committed(nowMs)
       for (const read of ready.reads) this.leaderSide.readIndex.confirmed(read)
@@ -256,6 +258,16 @@ export class Replica {
     }
     this.#isPumping = false
     this.#noteRole()
+  }
+
+  /**
+   * R23: whether new entries may be applied before they are synced. No other replica may learn of them, and with
+   * shards the groups rely on each other's state. Nothing is proposed while a configuration entry is pending.
+   */
+  mayDefer(entries: readonly Entry[]): boolean {
+    const { voters, votersOutgoing, learners } = this.core.confState
+    const isAlone = voters.length + votersOutgoing.length + learners.length === 1
+    return isAlone && this.leading && this.#options.engine.sharding.count === 0 && entries.every(hasOnlyLocks)
   }
 
   #hasNewRole(): boolean {

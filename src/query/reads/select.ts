@@ -21,6 +21,7 @@ import { GatewayContext } from '../gateway-context.ts'
 import { estimatesFor, type QueryHost } from '../host.ts'
 import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
 import { isAdministrator } from '../privileges/holders.ts'
+import { wait } from '../runtime/driver.ts'
 import { Restart } from '../runtime/outcome.ts'
 import { idSnapshotOf } from '../scans/id-snapshot.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
@@ -124,9 +125,17 @@ export function runSelect(
   // F4: a cursor WITH HOLD must have no effects after its transaction, so it runs to its end and its rows wait.
   if ((sequences ?? advisoryLocks ?? changesSettings ?? transactionIds) && call.control.output?.isHoldable)
     call.control.output = null
-  if (!sequences && !advisoryLocks && !takesTransactionId && !plan.uses.exportsSnapshot)
-    return attempt(undefined)
-  return runWithEffects(host, call, plan, frame.context, attempt)
+  const hasEffects = sequences ?? advisoryLocks ?? takesTransactionId ?? plan.uses.exportsSnapshot
+  const query = hasEffects ? runWithEffects(host, call, plan, frame.context, attempt) : attempt(undefined)
+  const showsIds = plan.uses.idSnapshot ?? (takesTransactionId && call.transaction === null)
+  return showsIds ? thenSyncLocks(host, query) : query
+}
+
+/** R23: the ids that a query has shown must not be issued again after a crash. A commit does this for its own id. */
+function* thenSyncLocks({ group }: QueryHost, query: Pauses<StatementResult>): Pauses<StatementResult> {
+  const result = yield* query
+  yield* wait((done) => group.syncLocks(done))
+  return result
 }
 
 function executeSelect(reads: SqlReads, run: SelectRun): Pauses {

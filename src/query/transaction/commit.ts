@@ -35,6 +35,7 @@ export function* commitTransaction(
 ): Pauses {
   const { host } = transaction
   let isCommitted = false
+  let hasLocked = false
   let layer: StagedLayer | null = null
   try {
     if (transaction.state.deferred !== null) yield* call.executor.fireDeferred({ ...call, transaction })
@@ -52,6 +53,7 @@ export function* commitTransaction(
       yield* readBarrier(host.hosts.meta.group, call.options)
       caller = { ...call, actor: { ...call.actor, holders: call.executor.currentActor()?.holders } }
     }
+    hasLocked = transaction.hasLocked
     isCommitted = yield* sendCommit(host, caller, transaction.seal(layer), answer)
   } catch (thrown) {
     throw asFinal(thrown)
@@ -59,6 +61,8 @@ export function* commitTransaction(
     if (isCommitted) transaction.end()
     else yield* wait((done) => transaction.rollBack(done))
   }
+  // R23: although it has written nothing, its sequence values and its id must not be issued again after a crash.
+  if (hasLocked && !isCommitted) yield* wait((done) => host.group.syncLocks(done))
   if (layer !== null) yield* awaitMerge(transaction, call, layer)
 }
 

@@ -50,6 +50,7 @@ export interface CompactionRunnerOptions {
   readonly pins: KeyPins
   readonly tables: SSTableSet
   readonly slot: CompactionSlot
+  readonly syncLog?: (done: () => void) => void
   readonly onManifest: (index: number) => void
   readonly onFatal: (error: Error) => void
   readonly warn: (message: string, fields: LogFields) => void
@@ -170,17 +171,15 @@ export class CompactionRunner {
   #flush(sealed: SealedMemtable): void {
     this.#busy = true
     const { version } = this.#options.state
-    if (sealed.memtable.keys === 0) {
-      this.#commitFlush(sealed, [])
-      return
-    }
+    const { syncLog = (done) => done() } = this.#options
+    if (sealed.memtable.keys === 0) return syncLog(() => this.#commitFlush(sealed, []))
     const reserved = this.#reserve(sealed.memtable.bytes)
     const spec = flushSpec(sealed, version, { ...this.#options, ...reserved })
     this.#job = this.#options.jobs.run(spec, (error, output) => {
       this.#job = null
       if (error !== null) return this.#failed('flush', error, reserved)
       const { tables } = output as FlushOutput
-      this.#commitFlush(sealed, tables)
+      syncLog(() => this.#commitFlush(sealed, tables))
     })
   }
 

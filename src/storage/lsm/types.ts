@@ -347,6 +347,8 @@ export interface StoreOptions extends StoreSizes {
    * manifest, with all its files.
    */
   readonly onFatal: (error: Error) => void
+  /** R23: makes the applied entries durable in the log, which a manifest must never be ahead of. */
+  readonly syncLog?: (done: () => void) => void
   /** Called for each damaged location in the store's files. Intact data is still served. */
   readonly onDamage: OnDamage
   readonly log?: (level: 'info' | 'warn', message: string, fields: LogFields) => void

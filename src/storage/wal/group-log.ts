@@ -27,7 +27,9 @@ export interface GroupLogHost extends SegmentReader {
   readonly cacheMeter: CacheMeter
   /** Returns the pending batch that takes `bytes` more. */
   batchFor(bytes: number): LogBatch
+  deferredBatchFor(bytes: number): LogBatch | null
   flush(): void
+  syncDeferred(done: () => void): void
   /** The oldest segment that holds an entry still needed, over all groups. */
   oldestNeeded(): number
   /** The group's cache grew. */
@@ -107,7 +109,7 @@ export class GroupLog implements LogGroup, Appender {
       return
     }
     const found = this.#inMemory(low, high, maxBytes)
-    if (found !== null) this.#host.defer(() => done(null, found))
+    if (found !== null) this.#host.defer(() => this.#host.syncDeferred(() => done(null, found)))
     else {
       const { relocations } = this
       this.#fetch(low, high, maxBytes, (error, entries) => {
@@ -128,6 +130,12 @@ export class GroupLog implements LogGroup, Appender {
     if (hardState !== null) this.#setHardState(hardState, batch)
     batch.dones.push(done)
     if (entries.length > 0) this.#host.cacheGrew()
+  }
+
+  appendDeferred(entries: readonly Entry[]): boolean {
+    const batch = this.#host.deferredBatchFor(entries.reduce((sum, { frame }) => sum + frame.length, 0))
+    if (batch !== null) this.#take(entries, batch)
+    return batch !== null
   }
 
   compact(index: Index): void {

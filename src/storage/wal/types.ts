@@ -26,7 +26,10 @@ export interface ReplicaRecord {
 }
 
 export interface LogGroup extends RaftLogReader {
-  /** Entries [low, high) read back from disk when they are not in memory; at least one, at most maxBytes. */
+  /**
+   * Entries [low, high) read back from disk when they are not in memory; at least one, at most maxBytes. Deferred
+   * entries are synced first, because the caller may copy them to a backup.
+   */
   read(low: Index, high: Index, maxBytes: number, done: Callback<readonly Entry[]>): void
   /**
    * Adds the entries (which replace everything from entries[0].index on) and the hard state, unless null, to the
@@ -34,6 +37,11 @@ export interface LogGroup extends RaftLogReader {
    * order. It gets no error, because a failed sync ends the process through onFatal (R6).
    */
   append(entries: readonly Entry[], hardState: HardState | null, done: () => void): void
+  /**
+   * R23: like append(), but the entries start no write and leave with the next one. Returns false, and adds nothing,
+   * if they cannot wait.
+   */
+  appendDeferred(entries: readonly Entry[]): boolean
   /** Entries up to `index` are not needed any more (the caller applied R9); frees segments when it can. */
   compact(index: Index): void
   /**
@@ -110,6 +118,8 @@ export interface Log {
   readonly busy: boolean
   /** Called at the end of an event-loop iteration. Writes the pending batch now, or after the write in flight. */
   flush(): void
+  /** R23: calls `done` when the entries deferred so far are durable, which is at once if there are none. */
+  syncDeferred(done: () => void): void
   status(): LogStatus
   /** Seconds per write and sync of a batch. */
   readonly syncDurations: Histogram

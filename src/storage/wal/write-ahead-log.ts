@@ -168,6 +168,10 @@ class WriteAheadLog implements Log, GroupLogHost {
     this.#writer.start()
   }
 
+  syncDeferred(done: () => void): void {
+    this.#writer.syncDeferred(done)
+  }
+
   status(): LogStatus {
     const { syncAgeMs, syncBytes, pendingBytes, syncs, bytesWritten, used } = this.#writer
     let logBytes = 0
@@ -221,6 +225,10 @@ class WriteAheadLog implements Log, GroupLogHost {
 
   batchFor(bytes: number): LogBatch {
     return this.#writer.batchFor(bytes)
+  }
+
+  deferredBatchFor(bytes: number): LogBatch | null {
+    return this.#writer.deferredBatchFor(bytes)
   }
 
   /** Entries that have no location yet will be in the current segment or a later one. */

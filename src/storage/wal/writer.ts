@@ -21,6 +21,8 @@ import type { SegmentPool } from './segment-pool.ts'
 
 /** The space that the largest batch leaves free in a segment, for the checkpoint at its start. */
 const OPENING_BYTES = 512
+/** Entries are deferred only while their batch is smaller, because they stay in memory until it is written. */
+const DEFERRED_BYTES = 64 * 1024
 
 export interface WalWriterOptions {
   readonly pool: SegmentPool
@@ -47,6 +49,10 @@ export class WalWriter {
   #durableSequence: number
   #previousCrc: number
   readonly #queue: LogBatch[] = []
+  /** False while the queue has only deferred entries, for which no write starts. */
+  #isDue = false
+  /** The newest batch with deferred entries, until it is durable. */
+  #deferred: LogBatch | null = null
   #inFlight: LogBatch | null = null
   #opening: RecordWriter | null = null
   #isWaiting = false
@@ -113,6 +119,30 @@ export class WalWriter {
 
   /** Returns the pending batch that takes `bytes` more. Whatever is added before the next call is written together. */
   batchFor(bytes: number): LogBatch {
+    this.#isDue = true
+    return this.#pendingBatch(bytes)
+  }
+
+  /**
+   * Like batchFor(), but the batch need not be written yet. Returns null unless it is sure to get a segment: a flush
+   * waits for it, and on a full disk only that flush may be able to free the space for one.
+   */
+  deferredBatchFor(bytes: number): LogBatch | null {
+    const fits = this.pendingBytes + bytes <= Math.min(DEFERRED_BYTES, this.#batchBytesMax)
+    if (!fits || this.#hasFailed || this.#options.pool.readyBytes === 0) return null
+    this.#deferred = this.#pendingBatch(bytes)
+    return this.#deferred
+  }
+
+  /** See Log.syncDeferred(). */
+  syncDeferred(done: () => void): void {
+    if (this.#deferred === null) return done()
+    this.#deferred.dones.push(done)
+    this.#isDue ||= this.#deferred !== this.#inFlight
+    this.start()
+  }
+
+  #pendingBatch(bytes: number): LogBatch {
     const last = this.#queue.at(-1)
     if (last !== undefined && (last.bytes === 0 || last.bytes + bytes <= this.#batchBytesMax)) return last
     const batch = new LogBatch(this.#slabs)
@@ -123,11 +153,12 @@ export class WalWriter {
   /** Starts the next write unless one is in flight. */
   start(): void {
     const batch = this.#queue[0]
-    if (this.#inFlight !== null || this.#hasFailed || batch === undefined) return
+    if (this.#inFlight !== null || this.#hasFailed || batch === undefined || !this.#isDue) return
     const segment = this.#segmentFor(batch)
     this.#isWaiting = segment === null
     if (segment === null) return
     this.#queue.shift()
+    this.#isDue = this.#queue.length > 0
     this.#write(batch, segment)
   }
 
@@ -146,6 +177,7 @@ export class WalWriter {
   /** Writes the pending batches and calls `done` when none is in flight. Those waiting for a segment are abandoned. */
   drain(done: () => void): void {
     this.#onDrained = done
+    this.#isDue = true
     this.start()
     this.#checkDrained()
   }
@@ -226,6 +258,7 @@ export class WalWriter {
     batch.records.frames.release()
     this.#opening?.frames.release()
     this.#opening = null
+    if (this.#deferred === batch) this.#deferred = null
     this.#inFlight = null
     this.#inFlightBytes = 0
     // Start the next write before running the callbacks, which may take a while.

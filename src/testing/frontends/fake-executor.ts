@@ -203,6 +203,7 @@ export class FakeExecutor implements Executor {
       },
       hasPendingWrite: () => false,
       sendHeartbeats: () => {},
+      syncLocks: (done) => done(),
       readBarrier: (options, done) => this.execute(stateCommand(0), options, ({ error }) => done(error)),
       snapshot: (options, done) =>
         this.execute(options.barrier ?? stateCommand(0), options, ({ error }) =>

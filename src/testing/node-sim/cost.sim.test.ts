@@ -65,8 +65,8 @@ const BUGS = {
     }),
   /** A changed commit index is synced by itself instead of with the next entry. */
   'news is synced': () =>
-    intercept(Persister.prototype, 'take', ({ original }, ready) =>
-      original({ ...ready, mustSync: ready.mustSync || ready.hardState !== null }),
+    intercept(Persister.prototype, 'take', ({ original }, ready, mayDefer) =>
+      original({ ...ready, mustSync: ready.mustSync || ready.hardState !== null }, mayDefer),
     ),
   'entries are acknowledged twice': () =>
     intercept(Wire.prototype, 'message', ({ original }, message) => {

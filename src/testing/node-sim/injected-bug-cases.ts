@@ -31,6 +31,7 @@ import {
 } from './params.ts'
 import { runPolicySeed } from './policies/simulation.ts'
 import { runNodeSeed } from './simulation.ts'
+import { runSoleMemberSeed } from './sole-member/simulation.ts'
 
 type Bug = NodeBug | RaftBug
 
@@ -418,6 +419,12 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     allKeysReported: /got the key \d+, which is hidden/,
     filterChangeIgnored: /its SELECT/,
     restartResumes: /its SELECT/,
+  }),
+  ...casesOf(runSoleMemberSeed, {
+    emptyCommitNotSynced: /was issued again/,
+    manifestAheadOfLog: /ended itself.*missing/,
+    archiveAheadOfLog: /archive|history/,
+    learnerAheadOfLog: /conflicts with committed|entry \d+ differs|without the committed entry/,
   }),
   // R12: the last timestamp matters only when no process has carried the time.
   ...casesOf((seed) => runClockHistory(seed, ['restartAll']).violation, { lastStampIgnored: /Early|Late/ }),

@@ -1,4 +1,4 @@
-/** Injected bugs of locks and transactions (see injected-bugs.ts): plausible but wrong versions of P13 to P23. */
+/** Injected bugs of locks and transactions (see injected-bugs.ts): wrong versions of P13 to P23 and R23. */
 
 import type { CommandContext } from '../../engine/context.ts'
 import { lockCommands } from '../../engine/locks/commands.ts'
@@ -13,7 +13,11 @@ import { Holder } from '../../query/locks/holder.ts'
 import { HolderRegistry } from '../../query/locks/holder-registry.ts'
 import { LocalRun, type NeededLocks } from '../../query/transaction/local-run.ts'
 import { ReadLog } from '../../query/transaction/state/snapshot.ts'
+import { hasOnlyLocks } from '../../replica/durable/lock-entries.ts'
 import { RaftGroup } from '../../replica/raft-group.ts'
+import { Replica } from '../../replica/replica.ts'
+import { GroupLog } from '../../storage/wal/group-log.ts'
+import { WalWriter } from '../../storage/wal/writer.ts'
 import { intercept, patch, undoAll } from '../patch.ts'
 
 export const lockBugs = {
@@ -160,6 +164,35 @@ export const lockBugs = {
         command.spec === writePlanCommands.stage
       const empty = [command.args[0] as Buffer, Buffer.from('0'), Buffer.alloc(0)]
       original(call, isSkipped ? { ...command, args: empty } : command, done)
+    }),
+  /** R23: a commit that writes nothing does not wait for its sequence values and its id. */
+  emptyCommitNotSynced: () => patch(RaftGroup.prototype, 'syncLocks', () => (done) => done()),
+  /** R23: only commits sync the locks, so a manifest can be ahead of the log. */
+  manifestAheadOfLog: () => {
+    let isCommit = false
+    return undoAll(
+      intercept(RaftGroup.prototype, 'syncLocks', ({ original }, done) => {
+        isCommit = true
+        original(done)
+      }),
+      intercept(WalWriter.prototype, 'syncDeferred', ({ original }, done) => {
+        const sync = isCommit ? original : done
+        isCommit = false
+        sync(done)
+      }),
+    )
+  },
+  /** R23: the archive copies entries that are only in memory. */
+  archiveAheadOfLog: () =>
+    intercept(GroupLog.prototype, 'read', ({ self, original }, low, high, maxBytes, done) => {
+      const entries = self.entries(low, high, maxBytes)
+      if (typeof entries === 'string') original(low, high, maxBytes, done)
+      else done(null, entries)
+    }),
+  /** R23: a sole voter counts as alone, although a learner applies its entries. */
+  learnerAheadOfLog: () =>
+    intercept(Replica.prototype, 'mayDefer', ({ self }, entries) => {
+      return self.leading && self.core.confState.voters.length === 1 && entries.every(hasOnlyLocks)
     }),
 } satisfies Record<string, () => () => void>
 

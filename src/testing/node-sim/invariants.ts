@@ -9,6 +9,7 @@ import { crc32 } from '../../lib/crc32.ts'
 import type { Node } from '../../node/node.ts'
 import { limits } from '../../protocol/limits.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
+import { hasOnlyLocks } from '../../replica/durable/lock-entries.ts'
 import type { Replica } from '../../replica/replica.ts'
 import type { LogGroup } from '../../storage/wal/types.ts'
 import type { SimNetwork } from '../sim/network.ts'
@@ -228,7 +229,12 @@ export class Invariants {
       return
     }
     if (entries === 'compacted') return
-    for (const { index, term, frame } of entries) {
+    // R23: a sole member may lose the entries after its last write, and give their indexes to others.
+    const isAlone = seen.replica.configuration.members.length === 1
+    const kept = isAlone
+      ? entries.slice(0, entries.findLastIndex((entry) => !hasOnlyLocks(entry)) + 1)
+      : entries
+    for (const { index, term, frame } of kept) {
       this.#compare(name, index, { term, crc: crc32(frame), by: name })
       seen.comparedIndex = index
     }

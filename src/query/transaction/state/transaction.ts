@@ -133,11 +133,13 @@ export class Transaction implements ReadingTransaction {
   /** The holder whose id the transaction has used. */
   #idHolder: Holder | null = null
   #id = 0
+  readonly #commandBefore: number
 
   constructor(host: QueryHost, reads: SqlReads, session: TransactionOwner) {
     session.forgetAbortedHolder()
     this.#home = { host, reads }
     this.#session = session
+    this.#commandBefore = session.holder?.lastCommand ?? 0
     this.#memory = host.transactionMemory.open(session.principal)
     const applied = host.hosts.tables
     this.schema = new TransactionSchema(applied, reads.schemaIds, () => this.#state.draft)
@@ -172,6 +174,11 @@ export class Transaction implements ReadingTransaction {
     this.#idHolder = holder
     holder.keepsTransactionId = true
     return this.#id
+  }
+
+  /** Whether it has or has had a lock, even one that a savepoint has given up. */
+  get hasLocked(): boolean {
+    return (this.#session.holder?.lastCommand ?? 0) !== this.#commandBefore || this.id !== 0
   }
 
   get state(): TransactionState {
