@@ -1,9 +1,14 @@
-/** Tests of Q13 across ALTER TABLE, for clients that are connected and for those that resume. */
+/** Tests of Q13 across ALTER TABLE and TRUNCATE, for clients that are connected and for those that resume. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { LiveNode, until } from '../../testing/live/live-node.ts'
 import { textOf } from '../../testing/live/mirror.ts'
+import { TestAccount } from '../../testing/queries/accounts.ts'
+import { wait } from '../runtime/driver.ts'
+import { SqlReads } from '../scans/reads.ts'
+import { LiveHub } from './live-hub.ts'
 
 const QUERIES = {
   star: 'SELECT * FROM default.t',
@@ -47,3 +52,34 @@ for (const [statement, stale] of Object.entries(CHANGES)) {
     }
   })
 }
+
+test('Q13: a TRUNCATE during the scan of the initial rows ends the query', async (t) => {
+  const node = new LiveNode()
+  await node.rows('CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t SELECT * FROM generate_series(1, 300)')
+  const { pinned } = SqlReads.prototype
+  function* thenTruncate(this: SqlReads, ...read: Parameters<typeof pinned>): Pauses {
+    yield* pinned.apply(this, read)
+    yield* wait((done) => node.rows('TRUNCATE t').then(() => done()))
+  }
+  t.mock.method(SqlReads.prototype, 'pinned', thenTruncate, { times: 1 })
+  const mirror = await node.subscribed('SELECT id FROM default.t', { lastRows: 2 })
+  assert.equal(mirror.error?.code, 'RESUME_TOO_OLD')
+})
+
+test('L13: a query without rows follows its table to a new id, also if its account changes just then', async (t) => {
+  const [node, account] = [new LiveNode(), new TestAccount('ann', 'dba')]
+  await node.rows('CREATE TABLE t (id INT PRIMARY KEY)')
+  const mirror = await node.subscribed('SELECT id FROM default.t', {}, account.principal)
+  const { effects } = LiveHub.prototype
+  t.mock.method(
+    LiveHub.prototype,
+    'effects',
+    function (this: LiveHub, applied: Parameters<typeof effects>[0]) {
+      if (applied.schemaChanged) account.change({})
+      effects.call(this, applied)
+    },
+  )
+  await node.answer('BEGIN; TRUNCATE t; INSERT INTO t VALUES (1), (2); COMMIT')
+  await until(() => mirror.calls.filter((call) => call === 'settled').length > 1)
+  assert.deepEqual([...mirror.rows.keys()], ['1', '2'])
+})

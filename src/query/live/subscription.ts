@@ -459,7 +459,12 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       const followsLoad =
         id !== table.id && oid === table.oid && this.#blankSeq !== null && this.#view === null
       if (isReshaped || isStale(plan.form, followsLoad ? { ...table, id } : table)) throw tooOld()
-      if (followsLoad) [this.#sentSeq, this.#beginSeq] = [0, this.host.group.state.tables.lastSeq]
+      if (followsLoad) {
+        // If it were still a member, the hub would move its position past the rows of the load.
+        this.#detach()
+        this.#sentSeq = 0
+        this.#beginSeq = this.host.group.state.tables.lastSeq
+      }
     }
     return this.#reader
   }
@@ -479,7 +484,10 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     }
     const sinceSeq = this.#beginSeq ?? from ?? Number.POSITIVE_INFINITY
     if (Math.max(sinceSeq, this.#sentSeq) < changed.floorSeq) throw tooOld()
-    if (this.#beginSeq === null) this.#begin(reader, changed.lastSeq, 0)
+    if (this.#beginSeq === null) {
+      this.#blankSeq = tables.changesOf(table.id) === 0 ? changed.lastSeq : null
+      this.#begin(reader, changed.lastSeq, 0)
+    }
     if (this.#view?.isReady(reader.plan, this.#beginSeq) === false) return true
     const knownSeq = this.#sentSeq
     for (const row of changed.rows) {
@@ -506,7 +514,6 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const { plan } = reader
     const { table, shape, matches } = plan.form
     const { tables } = this.host.group.state
-    this.#blankSeq = tables.changesOf(table.id) === 0 ? lastSeq : null
     if (from !== null) {
       if (from > lastSeq || !canResume(reader.plan.form, tables, from)) throw tooOld()
       // No policy has ever applied to root.
