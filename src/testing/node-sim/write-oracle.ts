@@ -7,6 +7,8 @@ import { must } from '../../lib/assert.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { Node } from '../../node/node.ts'
+import { hasOnlyLocks } from '../../replica/durable/lock-entries.ts'
+import type { LogGroup } from '../../storage/wal/types.ts'
 import { observePuts } from '../storage/observe-puts.ts'
 import { ExpectedState, type StoreChange } from './expected-state.ts'
 import { replicaName } from './invariants.ts'
@@ -16,6 +18,9 @@ import { check } from './violation.ts'
 interface Written {
   readonly crc: number
   readonly by: string
+  readonly term: number
+  /** R23: after a crash, an entry of a later term may take its index. */
+  readonly mayBeLost: boolean
   /** Null: not kept. */
   readonly changes: readonly StoreChange[] | null
   /** The engine's revision after the entry. */
@@ -78,6 +83,8 @@ export class WriteOracle {
     const dropRange = store.dropRange.bind(store)
     const endEntry = store.endEntry.bind(store)
     const install = store.install.bind(store)
+    const log = node.storage.log.group(group)
+    const recoveredIndex = log.lastIndex()
     let crc = 0
     let changes: StoreChange[] = []
     const begin = (): void => {
@@ -101,7 +108,10 @@ export class WriteOracle {
     store.endEntry = (index, term) => {
       const { revision, wallTime, stampMs } = engine
       const wallMs = wallTime.toWall(stampMs)
-      this.#compare(index, { crc, by: name, changes: this.#isKept ? changes : null, revision, wallMs })
+      const isAlone = node.groups.get(group)?.cluster.members.length === 1
+      const mayBeLost = isAlone && index > recoveredIndex && isLockEntry(log, index)
+      const kept = this.#isKept ? changes : null
+      this.#compare(index, { crc, by: name, term, mayBeLost, changes: kept, revision, wallMs })
       begin()
       endEntry(index, term)
     }
@@ -112,7 +122,8 @@ export class WriteOracle {
   }
 
   #compare(index: number, written: Written): void {
-    const known = this.#entries.get(index) ?? written
+    const earlier = this.#entries.get(index) ?? written
+    const known = earlier.mayBeLost && earlier.term < written.term ? written : earlier
     check(
       known.crc === written.crc,
       () => `${known.by} and ${written.by} wrote different rows for entry ${index}`,
@@ -120,4 +131,10 @@ export class WriteOracle {
     this.#entries.set(index, known)
     this.revision = Math.max(this.revision, written.revision)
   }
+}
+
+/** An entry that is no longer in memory is durable. */
+function isLockEntry(log: LogGroup, index: number): boolean {
+  const entries = log.entries(index, index + 1, 1)
+  return typeof entries !== 'string' && entries.every(hasOnlyLocks)
 }
