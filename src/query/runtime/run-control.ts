@@ -10,6 +10,12 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { RunningStatement } from './running-statement.ts'
 
+/** Optimized code would keep creating a literal with integer fields, and V8 would convert each one at its next use. */
+class WaitTimes {
+  lockMs = 0
+  clientMs = 0
+}
+
 export class RunControl {
   readonly statement: RunningStatement
 
@@ -32,7 +38,7 @@ export class RunControl {
   /** How long pg_sleep() has asked the query to pause. The query's task resets it. */
   sleepMs = 0
   /** How long its statements, nested ones included, have waited for locks, and for the client to take rows. */
-  readonly waits: { lockMs: number; clientMs: number }
+  readonly waits: WaitTimes
 
   #clock: Clock | null = null
   #clientWaitBeganMs: number | null = null
@@ -44,7 +50,7 @@ export class RunControl {
   /** `client` is told of a timeout in place of cancel(), so that it can answer at once. */
   constructor(client: Pick<RunControl, 'cancel'> | null = null, outer: RunControl | null = null) {
     this.statement = new RunningStatement(outer?.statement ?? null)
-    this.waits = outer?.waits ?? { lockMs: 0, clientMs: 0 }
+    this.waits = outer?.waits ?? new WaitTimes()
     this.#client = client ?? this
   }
 
