@@ -24,7 +24,7 @@ test('the heap may grow to three times its size before the next full collection'
   assert.ok(Math.abs(growth - 3) < 0.05, `it may grow to ${growth} times its size`)
 })
 
-test('the heap shrinks after an hour without work, and only once', () => {
+test('the heap shrinks after each hour without work', () => {
   const script = `
     const { mock } = await import('node:test')
     const { getHeapStatistics } = await import('node:v8')
@@ -42,9 +42,7 @@ test('the heap shrinks after an hour without work, and only once', () => {
     }
     const results = [shrinksIn(59)]
     work++
-    results.push(shrinksIn(60), shrinksIn(1), shrinksIn(180))
-    work++
-    console.log(...results, shrinksIn(61))`
+    console.log(...results, shrinksIn(60), shrinksIn(1), shrinksIn(59), shrinksIn(1))`
   const flags = ['--expose-gc', '--no-warnings', '--input-type=module', '--eval', script]
   const output = execFileSync(process.execPath, flags, { encoding: 'utf8' })
   assert.equal(output.trim(), 'false false true false true')

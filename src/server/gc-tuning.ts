@@ -64,8 +64,8 @@ export function allocateYoung(): void {
 }
 
 /**
- * Returns the memory of garbage to the system once `work`, a counter, has not changed for an hour. Most optimized code
- * goes with it, so this does not happen again until there has been more work.
+ * Returns the memory of garbage to the system after each hour in which `work`, a counter, has not changed. Most
+ * optimized code goes with it. Timers alone leave about 20 MiB of garbage in an hour.
  */
 export function shrinkWhenIdle(work: () => number): void {
   let seen = work()
@@ -74,7 +74,9 @@ export function shrinkWhenIdle(work: () => number): void {
     const now = work()
     idleMinutes = now === seen ? idleMinutes + 1 : 0
     seen = now
-    if (idleMinutes === IDLE_MINUTES) collect({ type: 'major', flavor: 'last-resort' })
+    if (idleMinutes < IDLE_MINUTES) return
+    idleMinutes = 0
+    collect({ type: 'major', flavor: 'last-resort' })
   }, 60_000).unref()
 }
 

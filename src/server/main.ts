@@ -324,9 +324,8 @@ class NodeProcess {
     optimizeSooner()
     keepCodeThroughPauses()
     // A follower is in use even if it has no clients.
-    shrinkWhenIdle(() =>
-      groups.all.reduce((sum, group) => sum + group.position().appliedIndex, frontend.stats.commands),
-    )
+    const applied = (): number => groups.all.reduce((sum, group) => sum + group.position().appliedIndex, 0)
+    shrinkWhenIdle(() => frontend.gate.inFlight.admitted + applied())
     if (this.#config.memory === 0) letHeapGrow()
   }
 

@@ -26,6 +26,8 @@ export interface InFlightTicket {
 export class InFlight implements ShareUsage {
   readonly bytesMax: number
   readonly reservedBytes: number
+  /** Commands and statements of all protocols so far. Health checks and metrics do not pass through here. */
+  admitted = 0
   readonly #flushes: FlushList
   readonly #waiting = new Set<Flushable>()
   readonly #statements: AccountPool
@@ -82,6 +84,7 @@ export class InFlight implements ShareUsage {
   add(bytes: number): void {
     this.#bytes += bytes
     this.#commands++
+    this.admitted++
   }
 
   remove(bytes: number): void {
