@@ -1,5 +1,6 @@
 /** A row that a statement has built but not yet stored. */
 
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import { DELETED_COLUMN } from '../../sql/schema/definition.ts'
@@ -55,7 +56,12 @@ export class NewRow implements Tuple {
     for (const { column, value } of assignments) {
       values[column] = value === null ? row.#defaultOf(column, frame.context) : value(source, frame)
     }
-    return row.#withGenerated(frame.context)
+    if (shape.generated.length === 0 || (frame.context.clusterVersion ?? 0) < RELEASE_19_LEVEL)
+      return row.#withGenerated(frame.context)
+    const due = shape.generated.filter(({ inputs }) =>
+      assignments.some(({ column }) => inputs.includes(column)),
+    )
+    return row.#withGenerated(frame.context, due)
   }
 
   /** The row has no `_seq` until the whole statement is validated. */
@@ -63,10 +69,9 @@ export class NewRow implements Tuple {
     return column === DELETED_COLUMN ? false : (this.#values[column] ?? null)
   }
 
-  #withGenerated(context: StatementContext): this {
+  #withGenerated(context: StatementContext, due = this.#shape.generated): this {
     this.#clearZeroSigns()
-    for (const { column, evaluate, values } of this.#shape.generated)
-      this.#values[column] = evaluate(this, { values, context })
+    for (const { column, evaluate, values } of due) this.#values[column] = evaluate(this, { values, context })
     this.#clearZeroSigns()
     return this
   }

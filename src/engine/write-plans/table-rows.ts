@@ -5,6 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
@@ -13,6 +14,7 @@ import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { bornOf, countedSize, encodeRow, StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { stripTablePrefix, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned, primaryKeyName } from '../../sql/schema/definition.ts'
+import { isIdentical } from '../../sql/types/compare.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import { isLargeCommit } from '../../sql/write-format/row-limit.ts'
@@ -391,9 +393,10 @@ export class TableRows {
     const entered: IndexEntry[] = []
     for (const index of btrees) {
       const hasEntry = before !== null && row !== null && !this.clearedIndexes.includes(index)
-      const old = hasEntry ? entryValuesOf(index, row, this.meter) : null
       // Encoding is put off only where it cannot fail, because the order of errors is replicated behavior.
       const mayStay = oldKey === key && index.definition.state === 'ready'
+      if (mayStay && hasEntry && after !== null && this.#hasSameInputs(index, row, after)) continue
+      const old = hasEntry ? entryValuesOf(index, row, this.meter) : null
       let from = mayStay ? null : old && entryWithValues(this.keyspace, index, old, oldKey, this.meter)
       const values = after && entryValuesOf(index, after, this.meter)
       if (mayStay && values !== null && old !== null && haveSameEntry(index, old, values)) continue
@@ -404,6 +407,14 @@ export class TableRows {
       if (to !== null) entered.push(this.#held(to))
     }
     return { before, after, key, seq, left, entered }
+  }
+
+  #hasSameInputs({ inputs, pending }: IndexShape, before: Tuple, after: Tuple): boolean {
+    if (pending !== undefined || this.#context.engineLevel < RELEASE_19_LEVEL) return false
+    const held = this.meter.heldBytes
+    const isSame = inputs.every((id) => isIdentical(before.at(id), after.at(id)))
+    this.meter.release(this.meter.heldBytes - held)
+    return isSame
   }
 
   /** A table without a primary key gives each row a hidden key in insertion order. A stream uses `_seq`. */
@@ -429,6 +440,8 @@ export class TableRows {
   #need(steps: readonly Step[]): void {
     const needed: ByteString[] = []
     const hasTombstones = this.shape.hasKey && this.#readsTombstones
+    // After the loop, this test would make V8 deoptimize again and again the code that a bulk load has left.
+    const checksKeys = steps.length > 1 && this.shape.hasKey
     for (const { before, after, key, left, entered } of steps) {
       this.meter.progress(1)
       if (hasTombstones && after !== null && before?.key !== key) needed.push(this.keyspace.deleted(key))
@@ -437,7 +450,7 @@ export class TableRows {
     }
     // A single key is read right away, and the write plan has declared it for prefetching.
     if (needed.length > 1) this.#context.rows.need(needed)
-    if (steps.length > 1 && this.shape.hasKey) this.#needFree(steps)
+    if (checksKeys) this.#needFree(steps)
   }
 
   /**

@@ -1,7 +1,7 @@
 /** Table shape: what writes need from a table's definition, compiled once per schema version. */
 
 import type { Meter } from '../../protocol/cost-meter.ts'
-import type { Evaluate } from '../../sql/expression/expression.ts'
+import { columnsOf, type Evaluate } from '../../sql/expression/expression.ts'
 import { immutableContext } from '../../sql/expression/row-context.ts'
 import { columnOf, keyTypesOf } from '../../sql/rows/layout.ts'
 import {
@@ -30,6 +30,12 @@ export interface BoundExpression {
   readonly values: readonly Value[]
 }
 
+interface GeneratedShape extends BoundExpression {
+  readonly column: number
+  /** An update that assigns none of these columns leaves its value as it is. */
+  readonly inputs: readonly number[]
+}
+
 export interface CheckShape extends BoundExpression {
   readonly name: string
   readonly isNotValid: boolean
@@ -44,6 +50,8 @@ export interface IndexShape {
   /** For each key its expression, or null for a column. The list is null if there are only columns. */
   readonly expressions: readonly (BoundExpression | null)[] | null
   readonly predicate: BoundExpression | null
+  /** The ids of the columns that its entries depend on. */
+  readonly inputs: readonly number[]
   /** Set if it belongs to a pending change: the columns of that definition, and a row as it reads them. */
   readonly pending?: { readonly columns: readonly ColumnDefinition[]; readonly view: (row: Tuple) => Tuple }
 }
@@ -71,7 +79,7 @@ export interface TableShape {
   /** By column id; null: NULL. */
   readonly defaults: readonly (BoundExpression | null)[]
   /** F15: neither these nor the checks include gateway expressions. */
-  readonly generated: readonly (BoundExpression & { readonly column: number })[]
+  readonly generated: readonly GeneratedShape[]
   readonly checks: readonly CheckShape[]
   /** The indexes that writes maintain. */
   readonly indexes: readonly IndexShape[]
@@ -138,7 +146,9 @@ function makeShape(table: TableDefinition): TableShape {
     ),
     defaults,
     generated: columns.flatMap(({ id, generated }) =>
-      generated && !isGateway(generated) ? [{ column: id, ...boundOf(generated) }] : [],
+      generated && !isGateway(generated)
+        ? [{ column: id, inputs: inputsOf([id], [generated]), ...boundOf(generated) }]
+        : [],
     ),
     checks: orderedChecks(table)
       .filter(({ condition }) => !isGateway(condition))
@@ -192,7 +202,18 @@ function indexShapeOf(table: TableDefinition, definition: IndexDefinition): Inde
       ? keys.map(({ expression }) => (expression ? boundOf(expression) : null))
       : null,
     predicate: predicate ? boundOf(predicate) : null,
+    inputs: inputsOf(columns, [predicate, ...keys.map(({ expression }) => expression)]),
   }
+}
+
+/** A column id of 0 stands for an expression. */
+function inputsOf(
+  columns: readonly number[],
+  expressions: readonly (StoredExpression | null | undefined)[],
+): number[] {
+  const found = new Set(columns.filter((id) => id !== 0))
+  for (const stored of expressions) if (stored) columnsOf(stored.expression, found)
+  return [...found]
 }
 
 function isMaintained({ state }: IndexDefinition): boolean {
