@@ -108,7 +108,10 @@ function isSameList(a: FormatCodes, b: FormatCodes): boolean {
   return a === b || (a.length === b.length && a.every((code, index) => code === b[index]))
 }
 
-function writerOf({ kind }: SqlType, binary: boolean): WriteValue {
+function writerOf(type: SqlType, binary: boolean): WriteValue {
+  const { kind } = type
+  // Both forms of a string are the same, except for these two.
+  if (type.kind === 'text' && type.variant !== 'char' && type.variant !== 'jsonpath') return writeText
   if (binary) return kind === 'int' ? writeBinaryInt : writeBinary
   if (kind === 'int' || kind === 'bigint' || kind === 'smallint') return writeInteger
   if (kind === 'text' || kind === 'array' || kind === 'record') return writeText
