@@ -32,6 +32,8 @@ export interface LockCheck {
   coversRows?(keyspace: TableKeyspace): boolean
   /** F14: a local run takes these locks unless it would have to wait for any of them. */
   requireIfFree?(requests: readonly LockRequest[]): void
+  /** The local run has changed nothing, so it takes no locks unless it has to wait for one. */
+  waiveIfFree?(): void
   /** F36: if one of them conflicts at apply, all are reported, so that the gateway takes them in this order. */
   requireTogether?(requests: readonly LockRequest[]): void
 }

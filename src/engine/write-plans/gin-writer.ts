@@ -18,6 +18,8 @@ const NO_TOKENS: RowTokens = { entries: [], count: 0 }
 const ENTRY_MEMORY = 64
 /** P18: adding an entry to the write set blocks the node too, so a long local run must announce that cost. */
 const WRITE_SET_COST = 2_000
+/** O15: a local run that is this small is likely to be reused once it has its locks, so it must be complete. */
+const REUSED_BYTES = 16 * 1024
 
 export class GinWriter {
   readonly #context: WriteContext
@@ -57,7 +59,7 @@ export class GinWriter {
     const keyspace = this.#keyspace
     const { table, gins } = this.#shape
     const { meter, locks } = this.#context
-    if (locks.isMissingSome === true) return
+    if (meter.heldBytes > REUSED_BYTES && locks.isMissingSome === true) return
     const filled = gins.filter((index) => !cleared.includes(index))
     // The commit of a new index extracts the tokens of every changed row, so a local run must count them too.
     const hasNewIndex = gins.some(

@@ -280,7 +280,8 @@ export function lostRowsIn(entries: readonly WrittenEntry[], keyspace: TableKeys
   )
 }
 
-class LayeredStore implements EngineStore {
+/** A write set on top of the applied state. */
+export class LayeredStore implements EngineStore {
   /** None of these keys is in the write set. */
   readonly stored = new Map<ByteString, Buffer | null>()
   readonly written: [ByteString, WrittenRecord][] = []

@@ -76,6 +76,10 @@ export class WritePlanTables {
     return this.#context.meter
   }
 
+  get locks(): WriteContext['locks'] {
+    return this.#context.locks
+  }
+
   get definitions(): Definitions {
     return this.#context.tables.definitions
   }

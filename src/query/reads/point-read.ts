@@ -8,9 +8,11 @@ import type { Row } from '../../engine/state/store.ts'
 import { type PointReadTarget, RowRead } from '../../engine/tables/read-rows.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { EntryRow } from '../../sql/executor/entry-row.ts'
 import { isPointLookup, keyRanges } from '../../sql/executor/key-ranges.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
+import { type IndexRanges, isUniqueRanges, rangeCount } from '../../sql/planner/index-ranges.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -22,8 +24,10 @@ import { execute } from '../waits.ts'
 
 /** The most rows that one command reads. */
 const ROWS_MAX = 256
+/** The most entries that it reads from a range of an index. */
+const ENTRIES_MAX = 32
 
-/** Where the query finds `owner`'s rows, in key order; null if there may be too many. */
+/** Where the query finds `owner`'s rows; null if there may be too many, or if it needs another order than their keys'. */
 export function pointReadTarget(
   source: TableQuery,
   owner: string,
@@ -31,18 +35,47 @@ export function pointReadTarget(
   frame: EvalFrame,
 ): PointReadTarget | null {
   const { table, access, isDeleted } = source
-  if (isDeleted || access.index !== null || access.union.length > 0) return null
-  const isKeyLookup = isPointLookup(table, access)
+  if (isDeleted || access.union.length > 0) return null
+  if (access.index !== null)
+    return isUniqueRanges(table, access) && rangeCount(access.points) === 1
+      ? targetOfPath(table, access, owner, frame)
+      : null
   // Most of the table's rows belong to other owners, and this owner's count is not known here.
-  const isSmall = isKeyLookup || isOwned(table)
+  const isSmall = isPointLookup(table, access) || isOwned(table)
   if (!isSmall && Math.min(access.rows, tableRows, spanOf(source, frame)) > ROWS_MAX) return null
-  const ranges = keyRanges(table, access, frame)
+  return targetOfPath(table, access, owner, frame)
+}
+
+/** Null if the path has too many ranges. It must not be a union. */
+export function targetOfPath(
+  table: TableDefinition,
+  path: IndexRanges,
+  owner: string,
+  frame: EvalFrame,
+): PointReadTarget | null {
+  const { index } = path
+  const ranges = keyRanges(table, path, frame)
   const keyspace = TableKeyspace.visibleTo(owner, table)
-  if (isKeyLookup) return ranges.length > ROWS_MAX ? null : ranges.map(({ from }) => keyspace.row(from))
   const [range] = ranges
   if (range === undefined) return []
+  if (index === null) {
+    if (isPointLookup(table, path))
+      return ranges.length > ROWS_MAX ? null : ranges.map(({ from }) => keyspace.row(from))
+    return ranges.length > 1 ? null : keyspace.range(kinds.row, range.from, range.to)
+  }
   if (ranges.length > 1) return null
-  return keyspace.range(kinds.row, range.from, range.to)
+  const prefix = keyspace.index(index.id)
+  const entry = new EntryRow(table, index, prefix.length)
+  return {
+    indexed: isUniqueRanges(table, path)
+      ? [prefix + range.from]
+      : {
+          from: prefix + range.from,
+          to: range.to === null ? keyspace.index(index.id + 1) : prefix + range.to,
+        },
+    rowKeyOf: ({ key, value }) =>
+      keyspace.row(entry.read({ key, bytes: value, start: 0, end: value.length }).primaryKey),
+  }
 }
 
 /** The number of values between the bounds on the last key column, if that column is an integer. */
@@ -65,12 +98,17 @@ export function* pointRead(
   { host, tables, transaction, actor }: StatementCall,
   options: ExecuteOptions,
 ): Pauses<readonly Row[] | null> {
-  const writeSet = transaction?.state.writeSet
-  if (writeSet?.has(table.id) === true) {
-    if ('from' in target || table.kind === 'stream') return null
-    if (target.some((key) => writeSet.get(key) !== undefined)) return writtenRows(writeSet, target)
+  const writeSet = transaction?.state.writeSet.has(table.id) ? transaction.state.writeSet : undefined
+  if (writeSet !== undefined) {
+    if (table.kind === 'stream') return null
+    const own = Array.isArray(target) && target.length > 0 ? writtenRows(writeSet, target) : null
+    if (own !== null) return own
+    // A range would pass over all rows that the transaction has deleted there.
+    const { changedRows, discardedRows } = writeSet.writesOf(table.id)
+    if (changedRows + discardedRows > ROWS_MAX && 'from' in ('indexed' in target ? target.indexed : target))
+      return null
   }
-  const read = new RowRead(target, ROWS_MAX)
+  const read = new RowRead(target, 'indexed' in target ? ENTRIES_MAX : ROWS_MAX, writeSet)
   const home = host.hosts.require(host.hosts.idOfTable(table, actor.owner))
   yield* execute(home.group, read.command, options)
   if (!isCurrent(table, tables.definitions)) throw new Restart('schema')

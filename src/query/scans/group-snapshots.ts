@@ -3,6 +3,7 @@
 import type { ExecuteOptions, ExecuteResult } from '../../api/execute.ts'
 import type { Group, SnapshotOptions } from '../../api/group.ts'
 import { settledCommand } from '../../engine/tables/changed-since.ts'
+import { NO_ROWS } from '../../engine/tables/read-rows.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -33,7 +34,7 @@ export function* pinGroups(first: Group, meta: Group | null, request: PinRequest
   const { tables, owner, options } = request
   // Q15: each STREAM table has its own barrier, which makes the expiry of its rows final.
   const barriers = tables.filter(({ kind }) => kind === 'stream').map((table) => settledCommand(table, owner))
-  const barrier = barriers.pop()
+  const barrier = barriers.pop() ?? (tables.length > 0 && tables.every(isStored) ? NO_ROWS : undefined)
   for (const command of barriers) {
     const { error } = yield* wait<ExecuteResult>((done) => first.execute(command, options, done))
     if (error !== null) throw refusal(error)
@@ -52,6 +53,10 @@ export function* pinGroups(first: Group, meta: Group | null, request: PinRequest
     state.release()
     throw thrown
   }
+}
+
+function isStored({ kind }: TableDefinition): boolean {
+  return kind !== 'system'
 }
 
 export function* pin(group: Group, options: SnapshotOptions): Pauses<PinnedState> {

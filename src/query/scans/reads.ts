@@ -28,6 +28,7 @@ import { type Definitions, isOwned, type TableDefinition } from '../../sql/schem
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { type CatalogView, estimatesFor, isSerializable, type QueryHost } from '../host.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
+import { cached } from '../runtime/cached.ts'
 import { currentDriver } from '../runtime/driver.ts'
 import { SchemaIdPool } from '../runtime/id-pool.ts'
 import { SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
@@ -74,6 +75,11 @@ export interface ReadDeps {
   readonly host: QueryHost
   readonly reads: SqlReads
 }
+
+/** The compiled conjuncts of a search's condition. */
+export const filtersOf = cached((condition: Expression) =>
+  conjunctsOf(condition).map((one) => ({ expression: one, holds: compileRowList(one) ?? compile(one) })),
+)
 
 export class SqlReads {
   readonly memory: SqlMemoryPool
@@ -225,8 +231,8 @@ export class SqlReads {
     if (host.hosts.idOfTable(table, call.actor.owner) !== host.group.id) throw this.#wrongGroup()
     const { tables } = host.group.state
     const memory = this.memory.open(call.options.principal)
-    const conjuncts = condition === null ? [] : conjunctsOf(condition)
-    const filters = conjuncts.map((one) => ({ expression: one, holds: compileRowList(one) ?? compile(one) }))
+    const filters = condition === null ? [] : filtersOf(condition)
+    const conjuncts = filters.map(({ expression }) => expression)
     const row = new StoredRow(frame.context.meter)
     const visitRecord: VisitBorrowedRow = (record) => {
       frame.context.beginRow?.()

@@ -116,12 +116,18 @@ test('O15: nothing is drawn while another transaction has the table', async () =
   assert.equal(await answer(), '2')
 })
 
-test('O15: an attempt that has skipped its GIN entries is repeated', async ({ mock }) => {
+test('O15: a large attempt skips its GIN entries and is repeated, and a small one is reused', async ({
+  mock,
+}) => {
   const [session] = await sessions()
   await session.run('CREATE INDEX ON child USING gin (tags)', 'COMMIT', 'BEGIN')
   const attempts = mock.method(Transaction.prototype, 'privateState')
   await session.run("INSERT INTO child (tags) VALUES ('{a}')")
-  assert.equal(attempts.mock.callCount(), 2)
+  assert.equal(attempts.mock.callCount(), 1)
+  await session.run("INSERT INTO child (tags) VALUES (ARRAY['a', repeat('b', 18000)])")
+  assert.equal(attempts.mock.callCount(), 3)
+  await session.run('COMMIT', 'SET enable_seqscan = off')
+  assert.deepEqual(await session.run("SELECT id FROM child WHERE tags @> '{a}' ORDER BY id"), [['1'], ['2']])
 })
 
 for (const [option, expected] of [
@@ -150,4 +156,68 @@ test('O15: a full lock table does not make a statement lock the key of a wrong p
   executor.release()
   assert.equal(await answer(), '2')
   assert.deepEqual(roundTrips(first), ['lock', 'held', 'lock'], 'the overdraft, the draw and the right key')
+})
+
+/** Adds a table with a unique key and another index. */
+async function withUsers(): Promise<[CountingSession, CountingSession]> {
+  const [first, second] = await sessions()
+  await second.run(
+    'CREATE TABLE users (id int PRIMARY KEY, email text UNIQUE, team int, n int DEFAULT 0)',
+    'CREATE INDEX ON users (team)',
+    "INSERT INTO users SELECT g, 'u' || g, least(g / 3, 20) FROM generate_series(1, 400) g",
+  )
+  roundTrips(first)
+  return [first, second]
+}
+
+test('a write by a unique key takes the round trips of one by the primary key, and no snapshot', async ({
+  mock,
+}) => {
+  const [first, second] = await withUsers()
+  const pin = mock.method(first.node.executor.store, 'pin')
+  assert.deepEqual(await second.run("UPDATE users SET n = 1 WHERE email = 'u7' RETURNING id"), [['7']])
+  assert.deepEqual(roundTrips(first), ['changerows'])
+  await first.run("UPDATE users SET email = 'v7' WHERE email = 'u7' AND n = 1")
+  assert.deepEqual(roundTrips(first), ['lock'])
+  assert.deepEqual(await first.run("SELECT id FROM users WHERE email = 'u7'"), [])
+  assert.deepEqual(await first.run("DELETE FROM users WHERE email = 'v7' RETURNING id"), [['7']])
+  assert.deepEqual(await first.run('UPDATE users SET n = 2 WHERE team = 2 RETURNING id'), [['6'], ['8']])
+  assert.equal(pin.mock.callCount(), 0)
+  assert.equal((await first.run('UPDATE users SET n = 2 WHERE team = 20 RETURNING id')).length, 341)
+})
+
+test('a write by a unique key finds the row that has the value by the time of its lock', async () => {
+  const [first, second] = await withUsers()
+  const answer = await untilLock(first, "UPDATE users SET n = 1 WHERE email = 'u7' RETURNING id")
+  await second.run("UPDATE users SET email = NULL WHERE id = 7; UPDATE users SET email = 'u7' WHERE id = 8")
+  first.node.executor.release()
+  assert.equal(await answer(), '8')
+})
+
+for (const where of ["email = 'nobody'", "email = 'u7' AND n = 5", 'team = -1', 'n = 5']) {
+  test(`a write WHERE ${where} finds no row, and sends only a read barrier`, async () => {
+    for (const session of await withUsers()) {
+      for (const text of ['UPDATE users SET n = 1', 'DELETE FROM users']) {
+        assert.deepEqual(await session.run(`${text} WHERE ${where} RETURNING id`), [])
+        assert.deepEqual(roundTrips(session), ['readrows'])
+      }
+    }
+  })
+}
+
+test('a write that finds no row waits for an exclusive lock, and then sees what its holder has done', async () => {
+  for (const before of ['', 'BEGIN']) {
+    const [first, second] = await withUsers()
+    await first.run('LOCK TABLE users', "INSERT INTO users VALUES (0, 'new')")
+    await second.run(before)
+    const answer = second.run('UPDATE users SET n = 1 WHERE id = 0 RETURNING id')
+    const third = new CountingSession(first.node)
+    await third.run(before)
+    const searched = third.run("UPDATE users SET team = 1 WHERE email = 'new' RETURNING id")
+    while (first.node.executor.engine.locks.stats.waiters < 2) await setImmediate()
+    await first.run('COMMIT')
+    assert.deepEqual(await answer, [['0']])
+    await second.run('COMMIT')
+    assert.deepEqual(await searched, [['0']])
+  }
 })

@@ -6,6 +6,7 @@
  */
 
 import { errorOf, StatementFailure } from '../../api/command-error.ts'
+import type { ExecuteOptions } from '../../api/execute.ts'
 import { localRead } from '../../engine/commands/local-read.ts'
 import type { CommandContext } from '../../engine/context.ts'
 import { readConflicts } from '../../engine/locks/lock-codec.ts'
@@ -80,6 +81,8 @@ interface LocalRunOptions<T> extends ReadDeps {
    * except for the schema and the records that it reads.
    */
   readonly keptBytes: number | null
+  /** Q11: what the statement keeps in memory while this waits for a lock. */
+  readonly heldBytes: number
 }
 
 interface LocalAttempt<T> {
@@ -95,7 +98,7 @@ interface LocalAttempt<T> {
 
 /** What follows an attempt. It never refers to the attempt, whose rows must not stay in memory during a wait (Q11). */
 type NextStep<T> =
-  | { readonly kind: 'return'; readonly value: T }
+  | { readonly kind: 'return'; readonly value: T; readonly unneeded: readonly LockRequest[] }
   | { readonly kind: 'acquire'; readonly missing: Pauses }
   | { readonly kind: 'read barrier' }
 
@@ -103,22 +106,15 @@ type NextStep<T> =
  * Runs `work`, and adds its changes to the write set of the call's transaction. Throws StatementFailure, or Restart if
  * a table's definition has changed since the statement was planned.
  */
-export function* runLocally<T>(
+export function runLocally<T>(
   call: TransactionCall,
   work: LocalWork<T>,
   isFresh = false,
   keptBytes: number | null = null,
+  heldBytes = 0,
 ): Pauses<T> {
-  const { transaction } = call
-  const { host, reads } = transaction
-  try {
-    return yield* new LocalRun({ host, reads, call, work, isFresh, keptBytes }).run()
-  } catch (thrown) {
-    // Planning again would use the same outdated schema.
-    throw asFinal(
-      transaction.snapshot === null ? thrown : refuseRestart(thrown, 'CONCURRENT_UPDATE', ['schema change']),
-    )
-  }
+  const { host, reads } = call.transaction
+  return new LocalRun({ host, reads, call, work, isFresh, keptBytes, heldBytes }).run()
 }
 
 export class LocalRun<T> {
@@ -133,6 +129,7 @@ export class LocalRun<T> {
   #hasPredicted = false
   /** An expression of the last attempt has evaluated to the transaction's id. */
   #hasShownId = false
+  #made: LocalAttempt<T> | null = null
   #kept: LocalAttempt<T> | null = null
   /** Each attempt gets the same generated values, because keys that it has locked may consist of them. */
   readonly #ids: number[] = []
@@ -150,29 +147,38 @@ export class LocalRun<T> {
   }
 
   *run(): Pauses<T> {
-    const { reads, call } = this.options
-    if (!reads.ids.isPrepared) yield* reads.ids.prepare(call.options)
-    for (let needsBarrier = false; ;) {
-      if (call.control.failure !== null) throw call.control.failure
-      const next: NextStep<T> = yield* this.#tryOnce(needsBarrier)
-      if (next.kind === 'return') return next.value
-      if (next.kind === 'acquire') yield* next.missing
-      needsBarrier = next.kind === 'read barrier'
+    const { host, reads, call, heldBytes } = this.options
+    const command = localRead(LOCAL_RUN, (base) => {
+      this.#made = this.#reuse(base) ?? this.#attempt(base)
+    })
+    const stale: ExecuteOptions = { ...call.options, consistency: 'stale' }
+    call.control.statement.heldBytes += heldBytes
+    try {
+      if (!reads.ids.isPrepared) yield* reads.ids.prepare(call.options)
+      for (let needsBarrier = false; ;) {
+        if (call.control.failure !== null) throw call.control.failure
+        yield* execute(host.group, command, needsBarrier ? { ...stale, consistency: 'linearizable' } : stale)
+        this.#isFresh ||= needsBarrier
+        const next: NextStep<T> = this.#nextStep()
+        if (next.kind === 'acquire') yield* next.missing
+        needsBarrier = next.kind === 'read barrier'
+        if (next.kind !== 'return') continue
+        if (next.unneeded.length > 0) yield* wait((done) => this.#holder.releaseUnneeded(next.unneeded, done))
+        return next.value
+      }
+    } catch (thrown) {
+      // Planning again would use the same outdated schema.
+      const mayRestart = call.transaction.snapshot === null
+      throw asFinal(mayRestart ? thrown : refuseRestart(thrown, 'CONCURRENT_UPDATE', ['schema change']))
+    } finally {
+      call.control.statement.heldBytes -= heldBytes
     }
   }
 
-  *#tryOnce(needsBarrier: boolean): Pauses<NextStep<T>> {
-    const { host, call } = this.options
-    let made: LocalAttempt<T> | null = null
-    const command = localRead(LOCAL_RUN, (base) => {
-      made = this.#reuse(base) ?? this.#attempt(base)
-    })
-    yield* execute(host.group, command, {
-      ...call.options,
-      consistency: needsBarrier ? 'linearizable' : 'stale',
-    })
-    this.#isFresh ||= needsBarrier
-    const attempt = must<LocalAttempt<T>>(made, 'attempt of a local run')
+  #nextStep(): NextStep<T> {
+    const { call } = this.options
+    const attempt = must(this.#made, 'attempt of a local run')
+    this.#made = null
     const { outcome, context, locks, sequences, records } = attempt
     if (outcome.kind === 'again') throw new Restart('schema')
     if (call.session.isReadOnly && !sequences.areTemporary)
@@ -196,8 +202,7 @@ export class LocalRun<T> {
     const unneeded = this.#taken.filter((request) =>
       locks.isUnneeded(request, (key) => context.hasFound(key)),
     )
-    if (unneeded.length > 0) yield* wait((done) => this.#holder.releaseUnneeded(unneeded, done))
-    return { kind: 'return', value: outcome.value }
+    return { kind: 'return', value: outcome.value, unneeded }
   }
 
   #reuse(base: CommandContext): LocalAttempt<T> | null {
@@ -388,6 +393,7 @@ export class NeededLocks implements LockCheck {
   readonly #holder: Holder
   readonly #definitions: Definitions
   #hasSkippedWork = false
+  #hasWaived = false
 
   constructor(holder: Holder, definitions: Definitions) {
     this.#holder = holder
@@ -401,7 +407,7 @@ export class NeededLocks implements LockCheck {
 
   /** O15: whether the attempt could have gone differently with other grants. */
   get hasAffectedAttempt(): boolean {
-    return this.#hasSkippedWork || this.#momentary !== null
+    return this.#hasSkippedWork || this.#hasWaived || this.#momentary !== null
   }
 
   removeGranted(): void {
@@ -432,9 +438,16 @@ export class NeededLocks implements LockCheck {
       for (const request of requests) this.require(request)
   }
 
+  waiveIfFree(): void {
+    if (this.missing.size === 0 || this.missing.values().some((request) => this.#holder.isBlocked(request)))
+      return
+    this.missing.clear()
+    this.#hasWaived = true
+  }
+
   /** Whether locks keep all these keys from changing, so that a lagging node has read their newest versions. */
   protect(keys: Iterable<ByteString> | null): boolean {
-    if (keys === null) return false
+    if (keys === null || this.#hasWaived) return false
     for (const key of keys) {
       const lock = rowLock(key, 'share')
       if (!this.#required.has(lock.name) && !this.#holder.holds(lock) && !this.#isPrivate(key)) return false

@@ -12,6 +12,7 @@ import { actorOf } from '../../api/actor.ts'
 import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementError, StatementResult } from '../../api/sql.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
+import { tableLock } from '../../engine/locks/lock-request.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import type { Returned } from '../../engine/write-plans/returned-rows.ts'
 import { must } from '../../lib/assert.ts'
@@ -22,6 +23,7 @@ import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { isPauses, type MayPause, type Pauses } from '../../sql/expression/pauses.ts'
 import { type Definitions, isOwned } from '../../sql/schema/definition.ts'
+import { checkReplicaIdentity } from '../../sql/schema/publications.ts'
 import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import { LONG_KINDS } from '../../sql/types/descriptors.ts'
 import { checkEncodedSize } from '../../sql/types/type-codec.ts'
@@ -224,6 +226,11 @@ export interface WritePlanRequestOptions {
 }
 
 const NOT_FOUND: FoundInputs = { rows: [], keys: [], found: null }
+const NO_ROWS_FOUND: AppliedWritePlans = {
+  kind: 'done',
+  counts: [0],
+  returned: { kind: 'stored', rows: [[]], drawn: new Map() },
+}
 
 /** A failure has the index of its step, and says which of the step's rows has caused it. */
 export function* requestWritePlans(
@@ -254,6 +261,7 @@ export function* requestWritePlans(
         const { inputs } = steps[at] as WriteStep
         if (isFinder(inputs)) setInputs(at, yield* inputs())
       }
+      if (plans.length === 1 && isNeedless(options, plans[0] as WritePlan)) return NO_ROWS_FOUND
       const outcome = yield* sendWritePlans(options.deps.host, options.call, batchOf(options, steps, plans))
       if (outcome.kind !== 'search') return outcome
     }
@@ -267,6 +275,19 @@ export function* requestWritePlans(
       at,
     )
   }
+}
+
+/** Whether an UPDATE or DELETE has found no rows after a read barrier, and has nothing to wait for or to record. */
+function isNeedless({ deps, call }: WritePlanRequestOptions, { template, inputs }: WritePlan): boolean {
+  if (inputs.found === null || inputs.keys.length > 0) return false
+  if (template.kind !== 'update' && template.kind !== 'delete') return false
+  const { record, options, definitions } = call
+  if (record !== null || options.note !== undefined || options.consistency !== 'linearizable') return false
+  if (definitions !== deps.host.hosts.tables.definitions) return false
+  const table = must(definitions.tableById(template.target.table), 'planned table')
+  if (deps.host.group.state.locks.conflicts(tableLock(table, 'shared'), null)) return false
+  checkReplicaIdentity(definitions, table, template.kind)
+  return true
 }
 
 function batchOf(

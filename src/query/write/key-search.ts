@@ -1,17 +1,21 @@
 /**
  * Searches for the inputs of a write plan: the keys of the rows that it matches, or the rows of its INSERT … SELECT.
- * After a long scan, a key search repeatedly reads what has changed, until apply can evaluate the little that remains.
+ * A point read finds a few keys, and a scan all others. After a long scan, the search repeatedly reads what has
+ * changed, until apply can evaluate the little that remains.
  */
 
 import { StatementFailure } from '../../api/command-error.ts'
 import type { RowSink } from '../../api/sql.ts'
+import type { Row } from '../../engine/state/store.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { InMemoryRows } from '../../sql/executor/operators/row-source.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import type { EvalFrame, Evaluate, StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { evaluateHoisted } from '../../sql/expression-binder/hoist.ts'
+import { chooseAccessPath, isNarrowed } from '../../sql/planner/access-path.ts'
 import { readChange } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -22,15 +26,26 @@ import type { InsertedRow, SearchSnapshot, WriteInputs } from '../../sql/write-f
 import { type ComputedRows, evaluateAll, type TargetAccess } from '../../sql/write-plan/prepared-write.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { StatementCall } from '../call.ts'
+import { pointRead, targetOfPath } from '../reads/point-read.ts'
 import { type QueryDeps, runSelect } from '../reads/select.ts'
+import { cached } from '../runtime/cached.ts'
 import { guardKeyspace } from '../scans/keyspace-guard.ts'
 import { metered, type QueryExecution } from '../scans/query-task.ts'
 import { RangeScan } from '../scans/range-scan.ts'
+import { filtersOf } from '../scans/reads.ts'
 
 /** The most rounds of a search. A table that needs more changes faster than it can be read. */
 const ROUNDS = 20
 
-export type FoundInputs = Omit<WriteInputs, 'values'>
+/** So many executions of a plan go straight to a scan after a point read has not sufficed. */
+const SKIPPED_LOOKUPS = 64
+/** A lookup is planned without statistics, as for a table of this size. */
+const ASSUMED_ROWS = 1_000_000
+
+export interface FoundInputs extends Omit<WriteInputs, 'values'> {
+  /** No read barrier has preceded the search. Its one row has a unique value, so no other can match while it does. */
+  readonly isStale?: boolean
+}
 
 /**
  * Finds the inputs that a statement does not contain itself: its target keys, or the rows to insert. It is called again
@@ -45,6 +60,7 @@ interface KeySearch {
   /** It has the values of the plan. */
   readonly frame: EvalFrame
   readonly limit: RowLimitName | 'read'
+  readonly mayBeStale: boolean
   readonly keys: Set<ByteString>
   /** The state in which `keys` match; null before the scan. */
   found: SearchSnapshot | null
@@ -57,9 +73,75 @@ export function keyFinder(
   access: TargetAccess,
   frame: EvalFrame,
   limit: KeySearch['limit'],
+  mayBeStale = true,
 ): InputFinder {
-  const search: KeySearch = { deps, call, access, frame, limit, keys: new Set(), found: null, rounds: 0 }
-  return () => findKeys(search)
+  const search: KeySearch = {
+    deps,
+    call,
+    access,
+    frame,
+    limit,
+    mayBeStale,
+    keys: new Set(),
+    found: null,
+    rounds: 0,
+  }
+  return () => (search.found === null ? lookUp(search) : findKeys(search))
+}
+
+/** A point read has a bounded cost, so one path serves all executions of a plan. */
+const lookupOf = cached(({ table, condition }: TargetAccess) => {
+  const request = { where: condition, order: null, take: Number.POSITIVE_INFINITY, tableRows: ASSUMED_ROWS }
+  const path = chooseAccessPath(table, request)
+  return {
+    path: isNarrowed(path) && path.union.length === 0 && table.kind !== 'stream' ? path : null,
+    skipped: 0,
+  }
+})
+
+function* lookUp(search: KeySearch): Pauses<FoundInputs> {
+  const { deps, call, access, frame } = search
+  const { table } = access
+  const lookup = lookupOf(access)
+  if (lookup.path === null || lookup.skipped-- > 0 || call.transaction?.allowsFastPath(table.id) === false)
+    return yield* findKeys(search)
+  const { tables } = deps.host.group.state
+  const target = targetOfPath(table, lookup.path, call.actor.owner, frame)
+  const options = deps.reads.optionsOf(call, [table])
+  const isUnique = target !== null && 'indexed' in target && !('from' in target.indexed)
+  // A stale state serves only to find a row. That there is none, or an error, needs a barrier.
+  for (let isStale = isUnique && search.mayBeStale && options.consistency !== 'stale'; ; isStale = false) {
+    const rows =
+      target &&
+      (yield* pointRead(table, target, call, isStale ? { ...options, consistency: 'stale' } : options))
+    lookup.skipped = rows === null ? SKIPPED_LOOKUPS : 0
+    if (rows === null) return yield* findKeys(search)
+    const found = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
+    const keys: ByteString[] = []
+    try {
+      if (rows.length > 0) yield* deps.reads.runAtOnce(call, () => matching(search, rows, keys))
+    } catch (thrown) {
+      if (!isStale) throw thrown
+    }
+    checkCount(search.limit, keys.length)
+    if (!isStale || keys.length > 0) return { rows: [], keys, found, isStale }
+  }
+}
+
+/** Adds the keys of the rows that match. */
+function matching(
+  { access: { table, condition }, frame }: KeySearch,
+  rows: readonly Row[],
+  keys: ByteString[],
+): QueryExecution {
+  const filters = condition === null ? [] : filtersOf(condition)
+  const row = new StoredRow(frame.context.meter)
+  const visit = ({ key, value }: Row): void => {
+    frame.context.beginRow?.()
+    row.set(table, key, value)
+    if (filters.every(({ holds }) => holds(row, frame) === true)) keys.push(keySuffix(key))
+  }
+  return metered(new InMemoryRows(rows, visit), frame.context)
 }
 
 function* findKeys(search: KeySearch): Pauses<FoundInputs> {

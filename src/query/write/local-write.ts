@@ -2,11 +2,14 @@
 
 import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
-import { compiledTemplate } from '../../engine/write-plans/compiled.ts'
+import { tableLock } from '../../engine/locks/lock-request.ts'
+import { type CompiledTarget, compiledTemplate } from '../../engine/write-plans/compiled.ts'
+import type { PrivateContext } from '../../engine/write-plans/private-context.ts'
 import { runStatement } from '../../engine/write-plans/run.ts'
 import type { StatementEffect } from '../../engine/write-plans/table-rows.ts'
 import { limits } from '../../protocol/limits.ts'
 import { isPauses, type Pauses } from '../../sql/expression/pauses.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { extentOf } from '../../sql/types/value.ts'
 import { tooExpensive, tooManyRows } from '../../sql/write-format/row-limit.ts'
@@ -16,9 +19,11 @@ import type { TransactionCall } from '../call.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { resultOf } from '../runtime/driver.ts'
 import { Restart, thrownError } from '../runtime/outcome.ts'
+import { holderOf } from '../session/session-holder.ts'
 import { keptBatchBytes, RUN_COST_MAX, rowsPerRun, withinRunCost } from '../transaction/batcher.ts'
 import { KEPT_BYTES, type LocalWork, runLocally } from '../transaction/local-run.ts'
 import { planTables } from '../transaction/work.ts'
+import { lock } from '../waits.ts'
 import { ExpensiveExpressions, estimateCost, localPlan, noteCost, rowCountOf } from './cost.ts'
 import { holdValues, isFinder, type RoutedWrite, writePart } from './parts.ts'
 import { hasKeyChanges, isCommittedAfter } from './row-locker.ts'
@@ -61,12 +66,18 @@ export function* runWritePlanLocally(
     const isSplittable = count > 1 || plan.kind !== 'insert' || plan.source !== null
     const effect = isSplittable ? withinRunCost(context.meter, count, evaluate) : evaluate()
     noteCost([{ template, inputs }], context.meter.cost)
+    // Statement triggers fire even without rows, and only under the table's lock.
+    if (plan.kind !== 'insert' && effect.returned.length === 0 && !hasStatementTriggers(context, plan.target))
+      context.locks.waiveIfFree?.()
     return effect
   }
   const keptBytes = count > rowsPerRun() ? keptBatchBytes() : 0
-  const effect = yield* call.control.statement.holding(
+  const effect = yield* runLocally(
+    call,
+    work,
+    isFresh,
+    keptBytes || KEPT_BYTES,
     sizeOfInputs(inputs) + keptBytes,
-    runLocally(call, work, isFresh, keptBytes || KEPT_BYTES),
   )
   hints.checksSchema = false
   // Unlike a changed table, outdated rules do not fail a snapshot's transaction, because operators can go on.
@@ -78,6 +89,14 @@ export function* runWritePlanLocally(
   if (mayHaveLostRow && plan.kind !== 'insert' && hasKeyChanges(call, plan.target.table, found.seq))
     throw new Restart('keys')
   return effect
+}
+
+function isLockedByOther({ transaction, session }: TransactionCall, table: TableDefinition): boolean {
+  return holderOf(transaction.host, session).isBlocked(tableLock(table, 'shared'))
+}
+
+function hasStatementTriggers({ tables }: PrivateContext, { table }: CompiledTarget): boolean {
+  return tables.definitions.tableById(table)?.triggers?.some(({ level }) => level === 'statement') === true
 }
 
 function sizeOfInputs({ rows, keys }: WritePlan['inputs']): number {
@@ -104,7 +123,12 @@ export function* runLocalWrite(
   const { template, values, inputs } = step
   let effect: StatementEffect
   try {
-    const { rows, keys, found } = isFinder(inputs) ? yield* inputs() : inputs
+    const { rows, keys, found, isStale = false } = isFinder(inputs) ? yield* inputs() : inputs
+    if (found !== null && planned.plan.access !== null && isLockedByOther(call, planned.plan.table)) {
+      // As in PostgreSQL, the search must see what the holder of the table has done.
+      yield* lock(holderOf(host, session), call, [tableLock(planned.plan.table, 'shared')])
+      throw new Restart('keys')
+    }
     const plan = { template, inputs: { values, rows, keys, found } }
     if (!isFinder(inputs) && afterEvent === undefined && step.output === null) {
       const last = triggerEndedBy(call, plan, () => sizeOfInputs(plan.inputs))
@@ -117,7 +141,9 @@ export function* runLocalWrite(
       // A trial takes no locks and forecasts no commit, and a run that is ended has been in vain.
       if (triedCost > 0.75 * RUN_COST_MAX) throw tooExpensive(rowCountOf(plan))
     }
-    effect = yield* runWritePlanLocally(call, plan, isFinder(inputs), afterEvent && nowMs)
+    effect = yield* runWritePlanLocally(call, plan, isFinder(inputs) && !isStale, afterEvent && nowMs)
+    // Another row may have had the unique value all along. This node has caught up by now.
+    if (isStale && effect.returned.length === 0) throw new Restart('keys')
   } catch (thrown) {
     const error = thrownError(thrown)
     if (error?.kind !== 'sql') return { thrown }

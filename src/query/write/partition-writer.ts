@@ -3,6 +3,8 @@
  * row by its values, and any other by the table id in its storage key. Callers see only the columns of the parent.
  */
 
+import { type LockRequest, rowLock, tableLock } from '../../engine/locks/lock-request.ts'
+import type { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { schemaOf, valueText } from '../../engine/write-plans/violations.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -280,7 +282,18 @@ export class PartitionWriter {
     const rows: NewRowValues[] = []
     const tables: TableDefinition[] = []
     this.#writer.current = given
-    const proposals = given.length === 0 ? [] : yield* store.propose(write, given, true)
+    const locksOf = (parent: TableRows, row: Tuple): readonly LockRequest[] => {
+      const partition = map.route(columns.map((id) => row.at(id)))
+      // A trigger may change the key.
+      if (!partition || triggersOf(partition).some(isBeforeRow)) return []
+      if (!parent.shape.hasKey || table.primaryKey.some((id) => row.at(id) === null))
+        return [tableLock(partition, 'shared')]
+      const key = store.runs.keyspaceOf(partition).row(parent.keyOf(row))
+      return [tableLock(partition, 'shared'), rowLock(key, 'update')]
+    }
+    const isFinal = given.length === 1 && due.size === 0 && write.conflict === null && !store.isLarge
+    const proposals =
+      given.length === 0 ? [] : yield* store.propose(write, given, true, isFinal ? locksOf : undefined)
     for (const [i, proposed] of proposals.entries()) {
       if (!waiter.slice.shouldContinue()) yield 'again'
       const row = given[i] as NewRowValues

@@ -4,7 +4,7 @@
  */
 
 import type { StatementError } from '../../api/sql.ts'
-import { keyspaceLock } from '../../engine/locks/lock-request.ts'
+import { keyspaceLock, type LockRequest } from '../../engine/locks/lock-request.ts'
 import type {
   CompiledAssignment,
   CompiledInsert,
@@ -13,6 +13,7 @@ import type {
 import { NewRow } from '../../engine/write-plans/new-row.ts'
 import type { KeyedChange, ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { changeRows } from '../../engine/write-plans/run.ts'
+import type { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -37,6 +38,7 @@ import type { WaitingQuery } from '../runtime/query-requests.ts'
 import type { RunningStatement } from '../runtime/running-statement.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { Batcher, keptBatchBytes } from '../transaction/batcher.ts'
+import { KEPT_BYTES } from '../transaction/local-run.ts'
 import { isResourceError } from '../transaction/obstacles.ts'
 import { lock } from '../waits.ts'
 import {
@@ -269,20 +271,23 @@ export class TransactionWriter {
 
   /**
    * What BEFORE triggers see: the rows with their defaults, but without generated columns or checks. Unless they are
-   * new, they must be TargetRows, and the result is null for one that is gone or already written.
+   * new, they must be TargetRows, and the result is null for one that is gone or already written. `locksOf` names
+   * the locks that a new row is going to need, which can then share a command with its sequence values.
    */
   propose(
     write: RowOperation,
     rows: readonly NewRowValues[],
     areNew: boolean,
+    locksOf?: (parent: TableRows, row: Tuple) => readonly LockRequest[],
   ): Pauses<readonly (RowVersions | null)[]> {
-    return this.#inParts(write, rows, (part) => this.#propose(write, part, areNew))
+    return this.#inParts(write, rows, (part) => this.#propose(write, part, areNew, locksOf))
   }
 
   *#propose(
     write: RowOperation,
     given: readonly NewRowValues[],
     areNew: boolean,
+    locksOf?: (parent: TableRows, row: Tuple) => readonly LockRequest[],
   ): Pauses<readonly (RowVersions | null)[]> {
     const { table, verb } = write
     const { runs } = this
@@ -300,7 +305,11 @@ export class TransactionWriter {
       const held = rows.meter.heldBytes
       const proposed = given.map(({ cells, values }, i): RowVersions | null => {
         const assignments = assignmentsOf(cells, () => values)
-        if (areNew) return { before: null, after: NewRow.inserted(shape, assignments, NO_ROW, frame) }
+        if (areNew) {
+          const after = NewRow.inserted(shape, assignments, NO_ROW, frame)
+          if (locksOf !== undefined) tables.locks.requireIfFree?.(locksOf(rows, after))
+          return { before: null, after }
+        }
         const key = keys[i] ?? null
         const bytes = key === null ? null : rows.get(key)
         if (key === null || bytes === null || runs.written.isEarlier(bytes)) return null
@@ -313,7 +322,7 @@ export class TransactionWriter {
       })
       return { proposed, bytes: rows.meter.heldBytes - held }
     }
-    const { proposed, bytes } = yield* runs.run(propose)
+    const { proposed, bytes } = yield* runs.run(propose, KEPT_BYTES)
     runs.memory.take(bytes, WRITE_OPERATOR)
     return proposed
   }
@@ -529,7 +538,7 @@ export class TransactionWriter {
     }
     const measured: typeof attempt = (tables, frame) =>
       this.#batcher.measure(tables.meter, count, () => attempt(tables, frame))
-    const { value, changes } = yield* this.runs.run(measured, isBatch ? keptBatchBytes() : null)
+    const { value, changes } = yield* this.runs.run(measured, isBatch ? keptBatchBytes() : KEPT_BYTES)
     if (changes.length > 0) this.#postpone(write, changes)
     return value
   }
