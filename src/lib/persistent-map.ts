@@ -39,9 +39,12 @@ export class PersistentMap<V> {
 
   /**
    * Sets many keys, and copies each affected node only once. `keys` must be distinct and sorted. `update` is given the
-   * previous value of a key, and returns its new one.
+   * previous value of a key and its position in `keys`, and returns its new value.
    */
-  withAll(keys: readonly string[], update: (key: string, old: V | undefined) => V): PersistentMap<V> {
+  withAll(
+    keys: readonly string[],
+    update: (key: string, old: V | undefined, at: number) => V,
+  ): PersistentMap<V> {
     const merge = (node: Tree<V>, from: number, to: number): Tree<V> => {
       if (from === to) return node
       let at = node === null ? (from + to) >> 1 : from
@@ -54,7 +57,7 @@ export class PersistentMap<V> {
       const isSet = node === null || (at < to && key === node.key)
       return concatenated(
         merge(node?.left ?? null, from, at),
-        isSet ? { key, value: update(key, node?.value) } : node,
+        isSet ? { key, value: update(key, node?.value, at) } : node,
         merge(node?.right ?? null, isSet ? at + 1 : at, to),
       )
     }

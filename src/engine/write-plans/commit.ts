@@ -160,6 +160,6 @@ function storeRows(
   stored.onChange?.(lost.map((before) => ({ key: '', before, after: null })))
   clearBuiltEntries(context, stored, earlier.tableById(id), changes)
   stored.log?.addDiscarded(discarded)
-  const order = [...written.keys()].sort((a, b) => (written[a] as number) - (written[b] as number))
+  const order = written.map((_seq, at) => at).sort((a, b) => (written[a] as number) - (written[b] as number))
   if (stored.change(changes, order).length > 0) context.touch()
 }

@@ -132,6 +132,7 @@ export class KeyConstraints {
     this.#notedRows += changes.length
     this.#isAdministrator ||= !this.#isCascading && isRestricted(table)
     meter.hold(OBJECT_BYTES * changes.length)
+    if (changes.length === 0 && this.#context.engineLevel >= RELEASE_19_LEVEL) return
     const befores = changes.map(
       ({ before }) => before && new StoredRow(meter).set(table, keyspace.row(before.key), before.bytes),
     )
@@ -486,6 +487,7 @@ export class KeyConstraints {
 
   /** A row is checked as it is now, because an action or a later statement may have changed it again. */
   #firstOrphan(isDue: (link: KeyLink) => boolean): ReferencingRow | null {
+    if (this.#unchecked.size === 0) return null
     const { meter } = this.#context
     const referencing: ReferencingRow[] = []
     meter.charge(LINK_COST * this.#unchecked.size)

@@ -6,12 +6,13 @@ import { COST } from './budget.ts'
 
 export function keyValuesOf(row: Tuple, columns: readonly number[], meter: Meter): Value[] {
   const held = meter.heldBytes
-  const values: Value[] = []
+  // An array that grows would reserve room for many values.
+  const values = new Array<Value>(columns.length)
   let bytes = 0
   let units = COST.key
-  for (const column of columns) {
-    const value = row.at(column)
-    values.push(value)
+  for (let at = 0; at < columns.length; at++) {
+    const value = row.at(columns[at] as number)
+    values[at] = value
     bytes += extentOf(value)
     units += typeof value === 'object' && value !== null ? COST.keyObject : COST.keyColumn
   }

@@ -55,8 +55,8 @@ export interface PrivateState extends Pick<WriteContext, 'snapshot' | 'isDeferre
   readonly hasChangedSchema: boolean
   /** D21: 0 until the transaction has taken its first lock. */
   readonly transactionId: number
-  /** Whether an enclosing statement writes or locks the table. */
-  readonly isOuterTarget?: ((table: TableDefinition) => boolean) | undefined
+  /** It tells whether an enclosing statement writes or locks a table. */
+  readonly statement?: { isOuterTarget(table: TableDefinition): boolean } | undefined
   /** Returns the next provisional number. */
   readonly takeNumber: () => number
   /** P15: is told the id of each table in which a row gets another primary key. */
@@ -67,7 +67,7 @@ export class PrivateContext implements WriteContext {
   readonly rows: Rows
   readonly meter: WriteContext['meter']
   readonly work: WriteContext['work']
-  readonly tables: WriteContext['tables']
+  readonly tables: PrivateTables
   readonly locks: LockCheck
   readonly replication: WriteContext['replication']
   readonly snapshot: SnapshotCheck | null
@@ -89,28 +89,12 @@ export class PrivateContext implements WriteContext {
   readonly #store: LayeredStore
   readonly #writeSet: WriteSet
   readonly #hasChangedSchema: boolean
-  readonly #isOuterTarget: PrivateState['isOuterTarget']
+  readonly #statement: PrivateState['statement']
   readonly #committedDefinitions: Definitions
   #tokens: Map<ByteString, ChangedTokens> | null = null
-  /** The run has used a row count or the expiry of rows. */
-  #isVolatile = false
 
-  constructor(
-    base: CommandContext,
-    {
-      writeSet,
-      definitions,
-      snapshot = null,
-      isDeferred,
-      skipsActions,
-      hasChangedSchema,
-      isOuterTarget,
-      takeNumber,
-      noteKeyChange = () => {},
-      transactionId,
-    }: PrivateState,
-    locks: LockCheck,
-  ) {
+  constructor(base: CommandContext, state: PrivateState, locks: LockCheck) {
+    const { writeSet, snapshot = null, isDeferred, skipsActions, hasChangedSchema, transactionId } = state
     this.#store = new LayeredStore(base.rows, writeSet, base.meter)
     this.rows = new Rows(this.#store, base.work, base.meter)
     this.rows.begin(true)
@@ -118,38 +102,18 @@ export class PrivateContext implements WriteContext {
     this.#transactionId = transactionId
     this.#writeSet = writeSet
     this.#hasChangedSchema = hasChangedSchema
-    this.#isOuterTarget = isOuterTarget
+    this.#statement = state.statement
     this.engineLevel = base.engineLevel
     this.#committedDefinitions = base.tables.definitions
     this.meter = base.meter
     this.work = base.work
     this.locks = locks
-    // D4: the commit fails if a private table is logged, unless its rows are copies.
-    this.replication = {
-      logged: (schema, table) =>
-        writeSet.isPrivate(table.id) ? null : base.replication.logged(schema, table),
-    }
     this.snapshot = snapshot
     this.isDeferred = isDeferred
     this.skipsActions = skipsActions
     this.committed = base.rows
     this.stampMs = base.stampMs
-    this.tables = {
-      definitions,
-      rowsOf: (id) => {
-        this.#isVolatile = true
-        return base.tables.rowsOf(id) + writeSet.addedRows(id)
-      },
-      changesOf: (id) => base.tables.changesOf(id),
-      count: () => {},
-      noteKeyChange,
-      expiredSeq: (table, ms) => {
-        this.#isVolatile ||= table.kind === 'stream'
-        return base.tables.expiredSeq(table, ms)
-      },
-      takeSeq: takeNumber,
-      takeIds: takeNumber,
-    }
+    this.tables = this.replication = new PrivateTables(base, state)
     this.forecast =
       base.engineLevel >= LARGE_COMMITS_LEVEL
         ? new CommitForecast(base.meter, this.tables, this.#writeSet)
@@ -180,7 +144,7 @@ export class PrivateContext implements WriteContext {
 
   /** O15: whether the run would read the same from the applied state again. It can miss. */
   hasCurrentReads({ rows, tables, layers, engineLevel }: CommandContext): boolean {
-    if (this.#isVolatile || this.#store.hasReadRange) return false
+    if (this.tables.isVolatile || this.#store.hasReadRange) return false
     if (tables.definitions !== this.#committedDefinitions || engineLevel !== this.engineLevel) return false
     for (const [key, before] of this.#store.stored) {
       if (layers.merging.length > 0 && layers.overlapping(key, `${key}\0`) !== undefined) return false
@@ -227,7 +191,7 @@ export class PrivateContext implements WriteContext {
   }
 
   mayAwaitCheck(table: TableDefinition, { bytes }: ReturnedRow): boolean {
-    return seqOf(bytes) >= PROVISIONAL_SEQ && this.#isOuterTarget?.(table) === true
+    return seqOf(bytes) >= PROVISIONAL_SEQ && this.#statement?.isOuterTarget(table) === true
   }
 
   boundRange(from: ByteString, to: ByteString, most: number): ByteString {
@@ -263,6 +227,49 @@ export class PrivateContext implements WriteContext {
       if (record !== undefined) written.push([key, { ...record, tokens }])
     }
     return written
+  }
+}
+
+/** The tables as a transaction sees them. Their counters change only at its commit. */
+class PrivateTables {
+  readonly definitions: Definitions
+  readonly takeSeq: () => number
+  readonly takeIds: (stampMs: number, count: number) => number
+  /** The run has used a row count or the expiry of rows. */
+  isVolatile = false
+  readonly #base: CommandContext
+  readonly #state: PrivateState
+
+  constructor(base: CommandContext, state: PrivateState) {
+    this.definitions = state.definitions
+    this.takeSeq = this.takeIds = state.takeNumber
+    this.#base = base
+    this.#state = state
+  }
+
+  rowsOf(id: number): number {
+    this.isVolatile = true
+    return this.#base.tables.rowsOf(id) + this.#state.writeSet.addedRows(id)
+  }
+
+  changesOf(id: number): number {
+    return this.#base.tables.changesOf(id)
+  }
+
+  count(): void {}
+
+  noteKeyChange(id: number): void {
+    this.#state.noteKeyChange?.(id)
+  }
+
+  expiredSeq(table: TableDefinition, ms: number): number {
+    this.isVolatile ||= table.kind === 'stream'
+    return this.#base.tables.expiredSeq(table, ms)
+  }
+
+  /** D4: the commit fails if a private table is logged, unless its rows are copies. */
+  logged(schema: Definitions, table: TableDefinition): ReturnType<WriteContext['replication']['logged']> {
+    return this.#state.writeSet.isPrivate(table.id) ? null : this.#base.replication.logged(schema, table)
   }
 }
 

@@ -78,6 +78,8 @@ export class TableRows {
   readonly keyspace: TableKeyspace
   /** The flag of the write plan's header. */
   readonly isPostgres: boolean
+  /** The table's change counter when the write plan opened it, which excludes the plan's own changes. */
+  readonly earlierChanges: number
   readonly #id: number
   readonly meter: CostMeter
   readonly #before: StoredRow
@@ -116,6 +118,7 @@ export class TableRows {
     this.keyspace = keyspace
     this.#budget = budget
     this.#id = shape.table.id
+    this.earlierChanges = context.tables.changesOf(this.#id)
   }
 
   /** The row with this key. */

@@ -44,8 +44,6 @@ export class WritePlanTables {
   readonly #user: string
   readonly #isPostgres: boolean
   readonly #rows = new Map<number, TableRows>()
-  /** The change counters when the write plan opened each table, which exclude its own changes. */
-  readonly #changes = new Map<number, number>()
   #keys: KeyConstraints | null = null
 
   /** Q12: in tables with owners, the plan reaches only the rows of `owner`. */
@@ -125,7 +123,6 @@ export class WritePlanTables {
     if (logged !== null && !this.copied?.has(id))
       rows.log = new TableLog(this.#context, rows.shape, rows.keyspace, logged)
     this.#rows.set(id, rows)
-    this.#changes.set(id, tables.changesOf(id))
     return rows
   }
 
@@ -172,13 +169,16 @@ export class WritePlanTables {
   }
 
   /** The keys of the rows written since the search, including by this write plan. */
-  #changedSince({ shape, keyspace }: TableRows, { seq, changes }: SearchSnapshot): readonly ByteString[] {
+  #changedSince(
+    { shape, keyspace, earlierChanges }: TableRows,
+    { seq, changes }: SearchSnapshot,
+  ): readonly ByteString[] {
     const { rows, tables } = this.#context
     const { id } = shape.table
     // Each change has left at most one change log entry.
     const all = tables.changesOf(id) - changes
     if (all === 0) return []
-    const own = tables.changesOf(id) - (this.#changes.get(id) ?? 0)
+    const own = tables.changesOf(id) - earlierChanges
     const most = limits.sqlChangesSince + own
     // In a table with owners the counter covers all of them, so only this owner's change log can decide.
     if (all > most && !isOwned(shape.table)) throw new CommandAborted(SEARCH_AGAIN)

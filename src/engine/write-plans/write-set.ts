@@ -202,28 +202,39 @@ export class WriteSet {
     if (records.length === 0) return this
     const tables = new Map(this.#tables)
     let supersededBytes = this.supersededBytes + PATH_BYTES * records.length + TABLE_BYTES * tables.size
-    for (const [table, added] of byTable(records, meter)) {
+    // The keys of a table are adjacent.
+    const sorted = records.toSorted((a, b) => (a[0] < b[0] ? -1 : 1))
+    for (let next = 0; next < sorted.length;) {
+      const table = tableAt((sorted[next] as WrittenRecords[number])[0])
+      let end = next + 1
+      while (end < sorted.length && tableAt((sorted[end] as WrittenRecords[number])[0]) === table) end++
+      const added = sorted.slice(next, end)
+      next = end
+      meter.progress(added.length)
       const writes = { ...this.writesOf(table) }
       const { spilled } = writes
-      writes.records = writes.records.withAll([...added.keys()].sort(), (key, held) => {
-        const kind = kindAt(key)
-        const old = held ?? (kind === kinds.row ? spilled?.get(key) : undefined)
-        const given = added.get(key) as WrittenRecord
-        const record = old === undefined || kind !== kinds.row ? given : merged(old, given)
-        const freed = held === undefined ? 0 : heldBytesOf(key, held)
-        supersededBytes += freed
-        writes.heldBytes += heldBytesOf(key, record) - freed
-        if (kind === kinds.row) {
-          if (old !== undefined) countRow(writes, key, old, -1)
-          countRow(writes, key, record, 1)
-          writes.commitCost += addedCost(old, record)
-        } else if (old === undefined) writes.changedBytes += key.length
-        if (kind === kinds.change) writes.hasReplaced = true
-        // D3: a row that was inserted and deleted again.
-        if (kind === kinds.facts) writes.changedBytes += record.bytes?.length ?? 0
-        meter.progress(RECORD_TOKENS)
-        return record
-      })
+      writes.records = writes.records.withAll(
+        added.map((pair) => pair[0]),
+        (key, held, at) => {
+          const kind = kindAt(key)
+          const old = held ?? (kind === kinds.row ? spilled?.get(key) : undefined)
+          const given = (added[at] as WrittenRecords[number])[1]
+          const record = old === undefined || kind !== kinds.row ? given : merged(old, given)
+          const freed = held === undefined ? 0 : heldBytesOf(key, held)
+          supersededBytes += freed
+          writes.heldBytes += heldBytesOf(key, record) - freed
+          if (kind === kinds.row) {
+            if (old !== undefined) countRow(writes, key, old, -1)
+            countRow(writes, key, record, 1)
+            writes.commitCost += addedCost(old, record)
+          } else if (old === undefined) writes.changedBytes += key.length
+          if (kind === kinds.change) writes.hasReplaced = true
+          // D3: a row that was inserted and deleted again.
+          if (kind === kinds.facts) writes.changedBytes += record.bytes?.length ?? 0
+          meter.progress(RECORD_TOKENS)
+          return record
+        },
+      )
       tables.set(table, writes)
     }
     return new WriteSet(tables, supersededBytes, this.#spilledAt)
@@ -282,19 +293,6 @@ export class WriteSet {
       tables.set(table, { ...this.writesOf(table), records: NO_WRITES.records, spilled, heldBytes: 0 })
     return new WriteSet(tables, this.supersededBytes, this.supersededBytes)
   }
-}
-
-function byTable(
-  records: WrittenRecords,
-  meter: Pick<CostMeter, 'progress'>,
-): Map<number, Map<ByteString, WrittenRecord>> {
-  const tables = new Map<number, Map<ByteString, WrittenRecord>>()
-  for (const [key, record] of records) {
-    const table = tableAt(key)
-    tables.set(table, (tables.get(table) ?? new Map()).set(key, record))
-    meter.progress(1)
-  }
-  return tables
 }
 
 /** The record of anything but a row. */

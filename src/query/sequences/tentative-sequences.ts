@@ -29,6 +29,9 @@ interface SequenceUse {
   count: number
 }
 
+const NO_USES: readonly SequenceUse[] = []
+const NOTHING_DRAWN: ReadonlyMap<number, Integer> = new Map()
+
 /** What a `draw` command has granted for one sequence. */
 export interface Reservation {
   readonly start: SequenceCounter
@@ -45,9 +48,10 @@ export function drawOf(sequence: SequenceDefinition, change: DrawChange): Sequen
 export class TentativeSequences implements SequenceAccess {
   readonly #definitions: Definitions
   readonly #startOf: (sequence: SequenceDefinition) => SequenceCounter
-  readonly #uses = new Map<number, SequenceUse>()
+  /** Both are null until it draws, which most attempts never do. */
+  #uses: Map<number, SequenceUse> | null = null
+  #drawn: Map<number, Integer> | null = null
   #calls = 0
-  readonly drawn = new Map<number, Integer>()
 
   constructor(definitions: Definitions, startOf: (sequence: SequenceDefinition) => SequenceCounter) {
     this.#definitions = definitions
@@ -61,29 +65,32 @@ export class TentativeSequences implements SequenceAccess {
     use.counter = counter
     use.count++
     const value = integerOf(counter.value)
-    noteDrawn(this.drawn, oid, value)
+    this.#drawn ??= new Map()
+    noteDrawn(this.#drawn, oid, value)
     return value
   }
 
+  get drawn(): ReadonlyMap<number, Integer> {
+    return this.#drawn ?? NOTHING_DRAWN
+  }
+
   get draws(): readonly SequenceDraw[] {
-    return [...this.#uses.values()].map(({ sequence, count }) => drawOf(sequence, { count }))
+    return this.#all.map(({ sequence, count }) => drawOf(sequence, { count }))
   }
 
   /** The same, with the counters that the attempt has assumed. */
   get predictedDraws(): readonly SequenceDraw[] {
-    return [...this.#uses.values()].map(({ sequence, start, count }) =>
-      drawOf(sequence, { expected: start, count }),
-    )
+    return this.#all.map(({ sequence, start, count }) => drawOf(sequence, { expected: start, count }))
   }
 
   /** F11: whether a read-only transaction may draw from them. */
   get areTemporary(): boolean {
-    return [...this.#uses.values()].every(({ sequence }) => isTemporaryObject(sequence))
+    return this.#all.every(({ sequence }) => isTemporaryObject(sequence))
   }
 
   /** Whether the attempt saw the granted counters, and drew no more than was granted. */
   isCoveredBy(granted: ReadonlyMap<number, Reservation>): boolean {
-    for (const { sequence, start, count } of this.#uses.values()) {
+    for (const { sequence, start, count } of this.#all) {
       const reservation = granted.get(sequence.oid)
       if (reservation === undefined || count > reservation.count || !isSameCounter(start, reservation.start))
         return false
@@ -91,7 +98,12 @@ export class TentativeSequences implements SequenceAccess {
     return true
   }
 
+  get #all(): readonly SequenceUse[] {
+    return this.#uses === null ? NO_USES : [...this.#uses.values()]
+  }
+
   #use(oid: number): SequenceUse {
+    this.#uses ??= new Map()
     let use = this.#uses.get(oid)
     if (++this.#calls > USES_MAX || (use === undefined && this.#uses.size === SEQUENCES_MAX))
       throw new SqlFailure('TOO_MANY_DRAWS', [`${SEQUENCES_MAX}`, `${USES_MAX}`])

@@ -52,7 +52,7 @@ function* deriveEntries(call: TransactionCall, writeSet: WriteSet, unbuilt: Unbu
   if (table === null) return
   for (const pass of writeSet.writesOf(table.id).hasReplaced ? PASSES : PASSES.slice(1))
     yield* eachWrittenBatch({ call }, [table], writtenRows(writeSet, table, call.actor.owner), (batch) =>
-      runLocally(call, (context) => deriveBatch(context, call, unbuilt, batch, pass), true),
+      runLocally(call, (context) => deriveBatch(context, call, unbuilt, batch, pass), { isFresh: true }),
     )
 }
 

@@ -10,41 +10,27 @@ import type { ExecuteOptions } from '../../api/execute.ts'
 import { localRead } from '../../engine/commands/local-read.ts'
 import type { CommandContext } from '../../engine/context.ts'
 import { readConflicts } from '../../engine/locks/lock-codec.ts'
-import {
-  LOCK_KINDS,
-  type LockCheck,
-  type LockRequest,
-  modeCovers,
-  objectLock,
-  ownerLockOf,
-  rowLock,
-} from '../../engine/locks/lock-request.ts'
+import type { LockRequest } from '../../engine/locks/lock-request.ts'
 import { CommandAborted } from '../../engine/state/abort.ts'
-import { hasProvisionalKey, LOCAL_RUN, PrivateContext } from '../../engine/write-plans/private-context.ts'
-import { currentTransactionId, type WriteContext } from '../../engine/write-plans/write-context.ts'
+import { LOCAL_RUN, PrivateContext } from '../../engine/write-plans/private-context.ts'
 import type { WrittenRecords } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
-import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import { STEP_COST } from '../../sql/functions/costs.ts'
-import { type TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
 import { afterDraw, noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import type { TransactionCall } from '../call.ts'
-import { GatewayContext } from '../gateway-context.ts'
-import { statementMicrosOf } from '../gateway-times.ts'
 import type { QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
 import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { asFinal, type FailedOutcome, failed, Restart } from '../runtime/outcome.ts'
-import { needsRecentGrants, type ReadDeps } from '../scans/reads.ts'
+import { needsRecentGrants } from '../scans/reads.ts'
 import {
   drawValues,
   drawWithLocks,
@@ -56,6 +42,8 @@ import { pendingDrawsOf } from '../sequences/pending-draws.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { execute, lock, takeTransactionId, unlessBusy } from '../waits.ts'
+import { AttemptContext, GeneratedValues } from './attempt-context.ts'
+import { NeededLocks } from './needed-locks.ts'
 import type { TransactionState } from './state/transaction.ts'
 
 /** O15: the memory of an attempt that is kept, which is too little to be counted. */
@@ -71,18 +59,18 @@ export type LocalWork<T> = (context: PrivateContext, statement: StatementContext
 type LocalOutcome<T> =
   { readonly kind: 'done'; readonly value: T } | { readonly kind: 'again' } | FailedOutcome
 
-interface LocalRunOptions<T> extends ReadDeps {
-  readonly call: TransactionCall
-  readonly work: LocalWork<T>
+export interface LocalRunOptions {
   /** The statement has already passed a read barrier. */
   readonly isFresh: boolean
   /**
-   * The most memory that a reused attempt may have. It must be null if the work depends on anything that can change,
+   * The most memory that a reused attempt may have. It must be absent if the work depends on anything that can change,
    * except for the schema and the records that it reads.
    */
-  readonly keptBytes: number | null
+  readonly keptBytes?: number | undefined
   /** Q11: what the statement keeps in memory while this waits for a lock. */
-  readonly heldBytes: number
+  readonly heldBytes?: number
+  /** The time of the statement, if it has read the clock already. */
+  readonly nowMicros?: number | undefined
 }
 
 interface LocalAttempt<T> {
@@ -90,6 +78,7 @@ interface LocalAttempt<T> {
   readonly context: PrivateContext
   readonly locks: NeededLocks
   readonly sequences: TentativeSequences
+  readonly hasShownId: boolean
   readonly state: TransactionState
   readonly catalog: Definitions
   /** Its changes, if it may be reused. */
@@ -109,45 +98,42 @@ type NextStep<T> =
 export function runLocally<T>(
   call: TransactionCall,
   work: LocalWork<T>,
-  isFresh = false,
-  keptBytes: number | null = null,
-  heldBytes = 0,
+  options: LocalRunOptions,
 ): Pauses<T> {
-  const { host, reads } = call.transaction
-  return new LocalRun({ host, reads, call, work, isFresh, keptBytes, heldBytes }).run()
+  return new LocalRun(call, work, options).run()
 }
 
 export class LocalRun<T> {
-  readonly options: LocalRunOptions<T>
+  readonly call: TransactionCall
+  readonly work: LocalWork<T>
+  readonly #options: LocalRunOptions
   readonly #holder: Holder
   readonly #commandBefore: number
-  readonly #times: GatewayContext
+  readonly #generated: GeneratedValues
   #isFresh: boolean
   #taken: readonly LockRequest[] = []
   #reserved: ReadonlyMap<number, Reservation> = NOT_RESERVED
   #draws: readonly SequenceDraw[] = []
   #hasPredicted = false
-  /** An expression of the last attempt has evaluated to the transaction's id. */
-  #hasShownId = false
   #made: LocalAttempt<T> | null = null
   #kept: LocalAttempt<T> | null = null
-  /** Each attempt gets the same generated values, because keys that it has locked may consist of them. */
-  readonly #ids: number[] = []
-  readonly #uniqueBytes: Buffer[] = []
-  readonly #ticks: number[] = []
 
-  constructor(options: LocalRunOptions<T>) {
-    const { host, call } = options
-    this.options = options
+  constructor(call: TransactionCall, work: LocalWork<T>, options: LocalRunOptions) {
+    const { host } = call.transaction
+    this.call = call
+    this.work = work
+    this.#options = options
     this.#holder = holderOf(host, call.session)
     this.#commandBefore = this.#holder.lastCommand
-    this.#times = new GatewayContext(host, call)
+    this.#generated = new GeneratedValues(call, options.nowMicros)
     this.#isFresh =
       options.isFresh || (call.control.statement.outer?.isFresh === true && host === host.hosts.meta)
   }
 
   *run(): Pauses<T> {
-    const { host, reads, call, heldBytes } = this.options
+    const { call } = this
+    const { host, reads } = call.transaction
+    const { heldBytes = 0 } = this.#options
     const command = localRead(LOCAL_RUN, (base) => {
       this.#made = this.#reuse(base) ?? this.#attempt(base)
     })
@@ -176,7 +162,7 @@ export class LocalRun<T> {
   }
 
   #nextStep(): NextStep<T> {
-    const { call } = this.options
+    const { call } = this
     const attempt = must(this.#made, 'attempt of a local run')
     this.#made = null
     const { outcome, context, locks, sequences, records } = attempt
@@ -206,13 +192,14 @@ export class LocalRun<T> {
   }
 
   #reuse(base: CommandContext): LocalAttempt<T> | null {
-    const { host, call } = this.options
+    const { call } = this
+    const { host } = call.transaction
     const kept = this.#kept
     this.#kept = null
     if (kept?.state !== call.transaction.state || kept.catalog !== host.hosts.tables.definitions) return null
     if (!kept.sequences.isCoveredBy(this.#reserved) || !kept.context.hasCurrentReads(base)) return null
     if (kept.context.lacksTransactionId) {
-      if (this.#hasShownId || call.transaction.id === 0) return null
+      if (kept.hasShownId || call.transaction.id === 0) return null
       kept.context.fillXmin(call.transaction.id)
     }
     kept.locks.removeGranted()
@@ -220,11 +207,10 @@ export class LocalRun<T> {
   }
 
   #attempt(base: CommandContext): LocalAttempt<T> {
-    const { host, call, work, keptBytes } = this.options
-    const state = call.transaction.privateState(
-      (table) => call.control.statement.isOuterTarget(table),
-      call.session.isReplica,
-    )
+    const { call, work } = this
+    const { host } = call.transaction
+    const { keptBytes = -1 } = this.#options
+    const state = call.transaction.privateState(call.control.statement, call.session.isReplica)
     const locks = new NeededLocks(this.#holder, state.definitions)
     const context = new PrivateContext(base, state, locks)
     // The statement has been authorized, and a column's default needs no privilege on its sequence.
@@ -234,54 +220,32 @@ export class LocalRun<T> {
         this.#reserved.get(sequence.oid)?.start ??
         pendingDrawsOf(host).predict(sequence, call.tables.sequences.counterOf(sequence)),
     )
+    const statement = new AttemptContext(call, context, sequences, this.#generated)
     let outcome: LocalOutcome<T>
-    this.#hasShownId = false
     try {
-      outcome = { kind: 'done', value: work(context, this.#statementContext(context, sequences)) }
+      outcome = { kind: 'done', value: work(context, statement) }
     } catch (thrown) {
       if (base.rows.miss !== null) throw thrown
       outcome = failureOfAttempt(host, thrown, locks)
     }
     const isKept =
-      keptBytes !== null &&
       outcome.kind === 'done' &&
       !locks.hasAffectedAttempt &&
       state.snapshot === null &&
       base.meter.heldBytes <= keptBytes
     const records = isKept ? context.finish() : null
     const catalog = host.hosts.tables.definitions
-    return { outcome, context, locks, sequences, state: call.transaction.state, catalog, records }
-  }
-
-  #statementContext(context: WriteContext, sequences: TentativeSequences): StatementContext {
-    const { host, reads, call } = this.options
-    const { meter } = context
-    return {
-      nowMicros: this.#times.nowMicros,
-      statementMicros: statementMicrosOf(host, call.session),
-      takeClockMicros: replaying(this.#ticks, () => this.#times.takeClockMicros()),
-      user: call.actor.user,
-      version: '',
-      isReplicated: true,
-      clusterVersion: call.environment.clusterVersion,
-      meter,
-      sequences,
-      transactionId: () => {
-        this.#hasShownId = true
-        return currentTransactionId(context)
-      },
-      snowflakeId: replaying(this.#ids, () => reads.ids.take()),
-      uniqueBytes: replaying(this.#uniqueBytes, () => reads.ids.uniqueBytes()),
-      spend: (steps) => meter.charge(STEP_COST * steps),
-    }
+    const { hasShownId } = statement
+    return { outcome, context, locks, sequences, hasShownId, state: call.transaction.state, catalog, records }
   }
 
   /** The wait, not yet started, for the id, sequence values or locks that the attempt has lacked, or else null. */
-  #acquisitionFor({ context, locks, sequences }: LocalAttempt<T>): Pauses | null {
-    const { call } = this.options
+  #acquisitionFor({ context, locks, sequences, hasShownId }: LocalAttempt<T>): Pauses | null {
+    const { call } = this
     // The keys that it would lock may consist of the id.
-    if (context.lacksTransactionId && this.#hasShownId) return takeTransactionId(this.#holder, call)
+    if (context.lacksTransactionId && hasShownId) return takeTransactionId(this.#holder, call)
     const { draws } = sequences
+    if (draws.length + locks.missing.size === 0 && !context.lacksTransactionId) return null
     const drawLocks = draws.length > 0 && keepsSequenceLocks(call) ? sequenceLocks(call, draws) : []
     for (const request of drawLocks) locks.require(request)
     const missing = [...locks.missing.values()]
@@ -304,19 +268,19 @@ export class LocalRun<T> {
   *#draw(draws: readonly SequenceDraw[]): Pauses {
     this.#draws = draws
     this.#kept = null
-    this.#reserved = (yield* drawValues(this.options.call, draws)).reserved
+    this.#reserved = (yield* drawValues(this.call, draws)).reserved
   }
 
   *#drawWithLocks(draws: readonly SequenceDraw[], requests: readonly LockRequest[]): Pauses {
     this.#draws = draws
     this.#hasPredicted = true
     this.#noteRequested(requests)
-    this.#reserved = yield* drawWithLocks(this.options.call, draws, requests)
+    this.#reserved = yield* drawWithLocks(this.call, draws, requests)
   }
 
   #lock(requests: readonly LockRequest[]): Pauses {
     this.#noteRequested(requests)
-    const { options, control, actor } = this.options.call
+    const { options, control, actor } = this.call
     const onQueued = (): void => {
       this.#kept = null
     }
@@ -329,7 +293,7 @@ export class LocalRun<T> {
    */
   *#lockAfterDraw(objects: readonly LockRequest[], requests: readonly LockRequest[]): Pauses {
     this.#noteRequested(requests)
-    const hasAll = yield* unlessBusy(lock(this.#holder, this.options.call, objectsFirst(requests), 'nowait'))
+    const hasAll = yield* unlessBusy(lock(this.#holder, this.call, objectsFirst(requests), 'nowait'))
     const mustWait = !hasAll && !objects.every((request) => this.#holder.holds(request))
     if (mustWait || !this.#draws.every((draw) => this.#isStillReserved(draw))) this.#reserved = NOT_RESERVED
     if (mustWait) yield* this.#lock(objects)
@@ -343,7 +307,7 @@ export class LocalRun<T> {
 
   /** False if the sequence has been altered or set back since the draw. */
   #isStillReserved(draw: SequenceDraw): boolean {
-    const { call } = this.options
+    const { call } = this
     const sequence = call.transaction.privateState().definitions.objectByOid(draw.oid)
     const start = this.#reserved.get(draw.oid)?.start
     if (!start || sequence?.kind !== 'sequence' || !encodeObject(sequence).equals(draw.definition))
@@ -372,102 +336,4 @@ function objectsFirst(requests: readonly LockRequest[]): readonly LockRequest[] 
   const ordered = requests.filter(isOnObject)
   for (const request of requests) if (!isOnObject(request)) ordered.push(request)
   return ordered
-}
-
-/** Returns the values of `tape` from its start, and then new ones, which it adds. */
-function replaying<T>(tape: T[], make: () => T): () => T {
-  let at = 0
-  return () => {
-    if (at === tape.length) tape.push(make())
-    return tape[at++] as T
-  }
-}
-
-/** NeededLocks (P13): collects the locks that one attempt of a local run needs, and those of them that it lacks. */
-export class NeededLocks implements LockCheck {
-  readonly isChecking = true
-  /** By name, in the order in which they were first needed. */
-  missing = new Map<ByteString, LockRequest>()
-  readonly #required = new Set<ByteString>()
-  #momentary: Set<ByteString> | null = null
-  readonly #holder: Holder
-  readonly #definitions: Definitions
-  #hasSkippedWork = false
-  #hasWaived = false
-
-  constructor(holder: Holder, definitions: Definitions) {
-    this.#holder = holder
-    this.#definitions = definitions
-  }
-
-  get isMissingSome(): boolean {
-    this.#hasSkippedWork ||= this.missing.size > 0
-    return this.missing.size > 0
-  }
-
-  /** O15: whether the attempt could have gone differently with other grants. */
-  get hasAffectedAttempt(): boolean {
-    return this.#hasSkippedWork || this.#hasWaived || this.#momentary !== null
-  }
-
-  removeGranted(): void {
-    const requests = this.missing.values()
-    this.missing = new Map()
-    for (const request of requests) if (!this.#holder.holds(request)) this.missing.set(request.name, request)
-  }
-
-  require(request: LockRequest, isMomentary = false): void {
-    const { name, mode } = request
-    const owner = this.#holder.group.state.locks.hasOwnerLocks ? ownerLockOf(request) : null
-    if (owner !== null) this.require(owner)
-    if (isMomentary) this.#momentary = (this.#momentary ?? new Set<ByteString>()).add(name)
-    else this.#required.add(name)
-    const known = this.missing.get(name)
-    if (known !== undefined && modeCovers(known.mode, mode)) return
-    if (name.startsWith(LOCK_KINDS.row) && this.#isPrivate(name.slice(1))) return
-    if (this.#holder.holds(request) || (isMomentary && !this.#holder.isBlocked(request))) return
-    this.missing.set(name, request)
-  }
-
-  coversRows(keyspace: TableKeyspace): boolean {
-    return this.#holder.escalation.covers(rowLock(keyspace.row(''), 'update'))
-  }
-
-  requireIfFree(requests: readonly LockRequest[]): void {
-    if (!requests.some((request) => this.#holder.isBlocked(request)))
-      for (const request of requests) this.require(request)
-  }
-
-  waiveIfFree(): void {
-    if (this.missing.size === 0 || this.missing.values().some((request) => this.#holder.isBlocked(request)))
-      return
-    this.missing.clear()
-    this.#hasWaived = true
-  }
-
-  /** Whether locks keep all these keys from changing, so that a lagging node has read their newest versions. */
-  protect(keys: Iterable<ByteString> | null): boolean {
-    if (keys === null || this.#hasWaived) return false
-    for (const key of keys) {
-      const lock = rowLock(key, 'share')
-      if (!this.#required.has(lock.name) && !this.#holder.holds(lock) && !this.#isPrivate(key)) return false
-    }
-    return true
-  }
-
-  /**
-   * Whether a lock that an earlier attempt took can go. As in PostgreSQL, a row that no longer matches stays locked,
-   * but not one that has disappeared or that was only a duplicate.
-   */
-  isUnneeded({ name }: LockRequest, exists: (storageKey: ByteString) => boolean): boolean {
-    if (!name.startsWith(LOCK_KINDS.row) || this.#required.has(name)) return false
-    return this.#momentary?.has(name) || !exists(name.slice(1))
-  }
-
-  /** No other session can lock or change a new row's hidden key, or a table that this one has locked exclusively. */
-  #isPrivate(storageKey: ByteString): boolean {
-    const table = this.#definitions.tableById(tableAt(storageKey))
-    if (table?.oid === undefined) return false
-    return hasProvisionalKey(table, storageKey) || this.#holder.holds(objectLock(table.oid, 'exclusive'))
-  }
 }

@@ -33,11 +33,13 @@ const highestKeys = new WeakMap<TableWrites, Pick<TableDefinition, 'indexes'> & 
 export class TableAppender {
   readonly batcher = new Batcher(Math.ceil(BATCH_FACTOR * rowsPerRun()))
   readonly #areRowsNew: boolean
+  readonly #nowMicros: number | undefined
   /** Waits for the rows that are on their way through the log. */
   #staging: Pauses | null = null
 
   /** Rows that a table had before its rewrite are exempt from foreign keys and NOT VALID checks. */
-  constructor(areRowsNew = true) {
+  constructor(areRowsNew = true, nowMicros?: number) {
+    this.#nowMicros = nowMicros
     this.#areRowsNew = areRowsNew
   }
 
@@ -68,7 +70,7 @@ export class TableAppender {
           const rows = mapRows(batch, (item) => make(shape, item, statement))
           return encodeAppended(context, statement, shape, rows, options)
         })
-      return runLocally(call, work, true)
+      return runLocally(call, work, { isFresh: true, nowMicros: this.#nowMicros })
     }
     const stage = ({ highest, commands }: AppendedRows, batch: readonly Item[], isLast: boolean): Pauses => {
       countRows(call.transaction, table, batch.length, highest)

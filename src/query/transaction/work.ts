@@ -47,7 +47,7 @@ export function locally<Result>(
   work: LocalWork<Result>,
   isFresh = true,
 ): Pauses<Result> {
-  return withoutRestart(runLocally(call, work, isFresh))
+  return withoutRestart(runLocally(call, work, { isFresh }))
 }
 
 /** Sends a command whose writes count only once the transaction commits, so no failure of it has an effect. */

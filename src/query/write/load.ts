@@ -10,7 +10,6 @@ import { insertRunsCode } from '../../sql/binder/fired-triggers.ts'
 import type { RowOperation } from '../../sql/binder/write-operation.ts'
 import type { NewRowValues, RowWriter } from '../../sql/executor/operators/row-writer.ts'
 import { NO_ROW } from '../../sql/expression/compile.ts'
-import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
@@ -109,13 +108,12 @@ export class InsertLoad {
       !this.#hasWritten &&
       (yield* runs.request(beginLoad(workOf(runs.call), write.table)))
     )
-      this.#appender = new TableAppender()
+      this.#appender = new TableAppender(true, this.#nowMicros)
     this.#hasWritten = true
     if (this.#appender === null) return yield* store.insert(write, rows)
     const run = workOf(runs.call)
-    const withTime = cached((context: StatementContext) => ({ ...context, nowMicros: this.#nowMicros }))
     const make: MakeRow<NewRowValues> = (shape, { cells, values }, context) =>
-      NewRow.inserted(shape, formOf(cells), NO_ROW, { values, context: withTime(context) })
+      NewRow.inserted(shape, formOf(cells), NO_ROW, { values, context })
     yield* runs.request(this.#appender.send(run, currentTable(run, write.table), rows, make))
     store.count(write, rows.length)
     return []

@@ -40,7 +40,7 @@ export function* runWritePlanLocally(
   call: TransactionCall,
   { template, inputs }: WritePlan,
   isFresh: boolean,
-  nowMs?: number,
+  nowMicros?: number,
 ): Pauses<StatementEffect> {
   const { found } = inputs
   const { hints, transaction } = call
@@ -61,7 +61,7 @@ export function* runWritePlanLocally(
     const evaluate = (): StatementEffect =>
       runStatement(planTables(context, call), plan, local, {
         values: inputs.values,
-        context: nowMs === undefined ? statement : { ...statement, nowMicros: nowMs * 1000 },
+        context: statement,
       })
     const isSplittable = count > 1 || plan.kind !== 'insert' || plan.source !== null
     const effect = isSplittable ? withinRunCost(context.meter, count, evaluate) : evaluate()
@@ -72,13 +72,13 @@ export function* runWritePlanLocally(
     return effect
   }
   const keptBytes = count > rowsPerRun() ? keptBatchBytes() : 0
-  const effect = yield* runLocally(
-    call,
-    work,
+  const heldBytes = sizeOfInputs(inputs) + keptBytes
+  const effect = yield* runLocally(call, work, {
     isFresh,
-    keptBytes || KEPT_BYTES,
-    sizeOfInputs(inputs) + keptBytes,
-  )
+    keptBytes: keptBytes || KEPT_BYTES,
+    heldBytes,
+    nowMicros,
+  })
   hints.checksSchema = false
   // Unlike a changed table, outdated rules do not fail a snapshot's transaction, because operators can go on.
   if (effect === null) {
@@ -141,7 +141,7 @@ export function* runLocalWrite(
       // A trial takes no locks and forecasts no commit, and a run that is ended has been in vain.
       if (triedCost > 0.75 * RUN_COST_MAX) throw tooExpensive(rowCountOf(plan))
     }
-    effect = yield* runWritePlanLocally(call, plan, isFinder(inputs) && !isStale, afterEvent && nowMs)
+    effect = yield* runWritePlanLocally(call, plan, isFinder(inputs) && !isStale, nowMs * 1000)
     // Another row may have had the unique value all along. This node has caught up by now.
     if (isStale && effect.returned.length === 0) throw new Restart('keys')
   } catch (thrown) {

@@ -33,10 +33,11 @@ import { hiddenColumnsOf, isGateway, routinesUsedBy } from '../../sql/schema/gat
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { TransactionCall } from '../call.ts'
+import { cached } from '../runtime/cached.ts'
 import { waiterOfAuthor } from './triggers/trigger-waiter.ts'
 
 /** Makes rows without generated columns. In place of a gateway default, they have the values that it has drawn. */
-export function proposalShape(shape: TableShape): TableShape {
+export const proposalShape = cached((shape: TableShape): TableShape => {
   const defaults = [...shape.defaults]
   for (const { id, default: stored } of shape.columns) {
     if (!isGateway(stored)) continue
@@ -44,7 +45,7 @@ export function proposalShape(shape: TableShape): TableShape {
     defaults[id] = { evaluate: (row, frame) => draws.map((draw) => draw(row, frame)), values: [] }
   }
   return { ...shape, defaults, generated: [] }
-}
+})
 
 export function rowTuple(values: readonly Value[]): Tuple {
   return { at: (column) => values[column] ?? null }

@@ -33,13 +33,10 @@ export function runOnTables<T>(
   call: TransactionCall,
   nowMicros: number,
   work: PlanWork<T>,
-  keptBytes: number | null = null,
+  keptBytes?: number,
 ): Pauses<T> {
-  const run: LocalWork<T> = (context, statement) => {
-    const tables = planTables(context, call)
-    return work(tables, { values: [], context: { ...statement, nowMicros } })
-  }
-  return runLocally(call, run, true, keptBytes)
+  const run: LocalWork<T> = (local, context) => work(planTables(local, call), { values: [], context })
+  return runLocally(call, run, { isFresh: true, keptBytes, nowMicros })
 }
 
 export class StatementRuns {
@@ -94,7 +91,7 @@ export class StatementRuns {
     this.tableLocks = null
   }
 
-  *run<T>(work: PlanWork<T>, keptBytes: number | null = null): Pauses<T> {
+  *run<T>(work: PlanWork<T>, keptBytes?: number): Pauses<T> {
     if (this.tableLocks !== null) yield* this.lockTables([])
     this.written.beforeRun()
     try {

@@ -64,7 +64,7 @@ export const migrationBugs = {
   /** P12: a key that stops being deferred loses the checks that were still due. */
   deferredChecksLost: () =>
     intercept(LocalRun.prototype, 'run', function* ({ self, original }) {
-      const { call } = self.options
+      const { call } = self
       const { statement } = call.parsed
       const isTiming =
         statement.kind === 'alter table' && statement.changes.every(({ kind }) => kind === 'alter constraint')

@@ -11,7 +11,8 @@ import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import type { TransactionCall } from '../../query/call.ts'
 import { Holder } from '../../query/locks/holder.ts'
 import { HolderRegistry } from '../../query/locks/holder-registry.ts'
-import { LocalRun, type NeededLocks } from '../../query/transaction/local-run.ts'
+import { LocalRun } from '../../query/transaction/local-run.ts'
+import type { NeededLocks } from '../../query/transaction/needed-locks.ts'
 import { ReadLog } from '../../query/transaction/state/snapshot.ts'
 import { hasOnlyLocks } from '../../replica/durable/lock-entries.ts'
 import { RaftGroup } from '../../replica/raft-group.ts'
@@ -50,7 +51,7 @@ export const lockBugs = {
   /** P15: after its grants, a statement uses the rows that have appeared meanwhile without locking them. */
   trustsAbsent: () =>
     intercept(LocalRun.prototype, 'run', ({ self, original }) => {
-      const { work } = self.options
+      const { work } = self
       let hasLocked = false
       const trusting: typeof work = (context, statement) => {
         const { missing } = context.locks as NeededLocks
@@ -59,7 +60,7 @@ export const lockBugs = {
         hasLocked ||= missing.size > 0
         return value
       }
-      Object.assign(self.options, { work: trusting })
+      Object.assign(self, { work: trusting })
       return original()
     }),
   /** P13: session locks belong to a holder of their own, which never waits. A cycle through one goes unnoticed. */

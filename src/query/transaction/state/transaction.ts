@@ -9,7 +9,12 @@ import type { ExecuteOptions, Principal } from '../../../api/execute.ts'
 import { clusterError, type StatementError } from '../../../api/sql.ts'
 import { PROVISIONAL_SEQ } from '../../../engine/layers/layer-format.ts'
 import type { PrivateState } from '../../../engine/write-plans/private-context.ts'
-import { WriteSet, type WrittenEntries, type WrittenRecords } from '../../../engine/write-plans/write-set.ts'
+import {
+  type TableWrites,
+  WriteSet,
+  type WrittenEntries,
+  type WrittenRecords,
+} from '../../../engine/write-plans/write-set.ts'
 import type { CostMeter } from '../../../protocol/cost-meter.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { type RelationUse, reachesTable } from '../../../sql/binder/uses.ts'
@@ -325,9 +330,8 @@ export class Transaction implements ReadingTransaction {
     return writeSet.has(table) ? withWriteSet(logged, writeSet) : logged
   }
 
-  isDeferred(key: DeferrableConstraint): boolean {
-    return (this.#defersForeignKeys && 'parent' in key) || isDeferredIn(this.#state.constraints, key)
-  }
+  readonly isDeferred = (key: DeferrableConstraint): boolean =>
+    (this.#defersForeignKeys && 'parent' in key) || isDeferredIn(this.#state.constraints, key)
 
   /** Whether its statements may have left the constraint unchecked. */
   mayHaveDeferred(key: DeferrableConstraint): boolean {
@@ -335,7 +339,7 @@ export class Transaction implements ReadingTransaction {
   }
 
   /** What an attempt of a local run starts from. */
-  privateState(isOuterTarget?: PrivateState['isOuterTarget'], isReplica = false): PrivateState {
+  privateState(statement?: PrivateState['statement'], isReplica = false): PrivateState {
     this.#defersForeignKeys ||= isReplica
     const { writeSet, draft } = this.#state
     const { sharding, tables } = this.host.group.state
@@ -346,14 +350,18 @@ export class Transaction implements ReadingTransaction {
       hasChangedSchema: !draft.isEmpty,
       transactionId: this.id,
       snapshot: this.#snapshot?.checkFor(writeSet, this.tables.definitions) ?? null,
-      isDeferred: (key) => this.isDeferred(key),
+      isDeferred: this.isDeferred,
       skipsActions: isReplica,
-      isOuterTarget,
-      takeNumber: () => ++this.#lastNumber,
-      noteKeyChange: (table) => {
-        this.keyChanges = (this.keyChanges ?? new Set()).add(table)
-      },
+      statement,
+      takeNumber: this.#takeNumber,
+      noteKeyChange: this.#noteKeyChange,
     }
+  }
+
+  readonly #takeNumber = (): number => ++this.#lastNumber
+
+  readonly #noteKeyChange = (table: number): void => {
+    this.keyChanges = (this.keyChanges ?? new Set()).add(table)
   }
 
   /** Throws SqlFailure. */
@@ -384,11 +392,11 @@ export class Transaction implements ReadingTransaction {
     }
     try {
       const { unbuilt, rewrites } = this.#state
-      const rows = rewrites.size === 0 ? [] : records.filter(([key]) => kindAt(key) === kinds.row)
       this.update({
         writeSet,
         unbuilt: withUnbuilt(unbuilt, writeSet, definitions),
-        rewrites: withWrittenRows(rewrites, definitions, new Set(rows.map(([key]) => tableAt(key)))),
+        rewrites:
+          rewrites.size === 0 ? rewrites : withWrittenRows(rewrites, definitions, tablesWithRows(records)),
       })
       this.#showProgress()
     } catch (error) {
@@ -440,8 +448,10 @@ export class Transaction implements ReadingTransaction {
     const { writeSet } = this.#state
     if (!this.mayUseLayer) return excessOf(writeSet.publicWrites)
     // A large transaction asks after every statement, so it must not create an error only to discard it.
-    const streams = [...writeSet.tableIds].filter((id) => this.schema.newest.tableById(id)?.kind === 'stream')
-    return excessOf(streams.map((id) => writeSet.writesOf(id)))
+    const streams: TableWrites[] = []
+    for (const id of writeSet.tableIds)
+      if (this.schema.newest.tableById(id)?.kind === 'stream') streams.push(writeSet.writesOf(id))
+    return streams.length === 0 ? null : excessOf(streams)
   }
 
   /** Gives up the snapshot, and returns what the commit must send. Only end() or rollBack() may follow. */
@@ -498,6 +508,10 @@ export class Transaction implements ReadingTransaction {
       (this.#snapshot?.reads?.heldBytes ?? 0)
     )
   }
+}
+
+function tablesWithRows(records: WrittenRecords): ReadonlySet<number> {
+  return new Set(records.filter(([key]) => kindAt(key) === kinds.row).map(([key]) => tableAt(key)))
 }
 
 export interface CommitContent {
