@@ -48,6 +48,9 @@ export class SessionOracle {
   ]
   #calls: SessionCall[] = []
   readonly #lost = new Set<number>()
+  /** The drawn values that no commit has confirmed, each with its session, or 0 after a rollback. */
+  readonly #uncommitted = new Map<string, number>()
+  #hasLostDraws = false
   /** The sessions during whose transaction another may have committed something. Only they may get 40001. */
   readonly #overtaken = new Set<number>()
   /** What the model expected instead of the answers of this round. */
@@ -70,6 +73,9 @@ export class SessionOracle {
 
   sent(call: SessionCall): void {
     this.#calls.push(call)
+    if (this.transactionOf(call.session) === null)
+      for (const [value, session] of this.#uncommitted)
+        if (session === call.session) this.#uncommitted.set(value, 0)
     if (call.statement.kind === 'begin') this.#overtaken.delete(call.session)
     this.#states = this.#states.map((state) => ({
       ...state,
@@ -80,6 +86,11 @@ export class SessionOracle {
   /** The session's connection is gone. Its statement may still take effect, until forgetLost() is called. */
   lose(session: number): void {
     this.#lost.add(session)
+  }
+
+  /** R23: a sole member has crashed, so it may issue the values of uncommitted transactions again. */
+  loseDraws(): void {
+    this.#hasLostDraws = true
   }
 
   forgetLost(): void {
@@ -99,6 +110,15 @@ export class SessionOracle {
     const states = distinct(this.#states.flatMap((state) => this.#explain(state, due)))
     check(states.length > 0, () => [...this.#mismatches].join('\n'))
     this.#states = states
+    const committers = due.filter(({ answer }) => answer?.error === null && answer.tag === 'COMMIT')
+    for (const [value, session] of this.#uncommitted)
+      if (committers.some((call) => call.session === session)) this.#uncommitted.delete(value)
+    if (this.#hasLostDraws) {
+      const isKept = (value: string): boolean => !this.#uncommitted.has(value)
+      this.#states = this.#states.map((state) => ({ ...state, drawn: state.drawn.filter(isKept) }))
+      this.#uncommitted.clear()
+      this.#hasLostDraws = false
+    }
     this.#calls = this.#calls.filter(({ answer }) => answer === null)
   }
 
@@ -195,7 +215,7 @@ export class SessionOracle {
   /** Returns null if a value is wrong. One that follows an uncommitted restart counts in the new series too. */
   #draw(
     { drawn, transactions }: State,
-    { answer }: SessionCall,
+    { session, answer }: SessionCall,
     sequence: DatabaseEntry<'sequence'> | null,
   ): State['drawn'] | null {
     if (sequence === null || answer === null) return drawn
@@ -211,6 +231,8 @@ export class SessionOracle {
       }
       for (const version of versions) if (version?.kind === 'sequence') all.add(`${version.series} ${value}`)
     }
+    if (transactions.has(session))
+      for (const value of all.difference(new Set(drawn))) this.#uncommitted.set(value, session)
     return [...all].sort()
   }
 }

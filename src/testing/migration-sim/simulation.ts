@@ -239,6 +239,7 @@ class MigrationSimulation {
     const crash = (): void => {
       this.#lines.push(`-- ${machine.name} crashes`)
       machine.crash()
+      if (cluster.machines.length === 1 && machine.shards === 0) this.#oracle.loseDraws()
       for (const each of this.#clients) if (each.machine === machine) this.#lose(each)
       cluster.pass(100)
       cluster.startAll()
