@@ -167,3 +167,24 @@ test('a segment that is being read is kept until the read is done', () => {
   fixture.world.runFor(5000)
   assert(fixture.log.status().segments <= 5)
 })
+
+test('R23: deferred entries wait for the next write or the close, and only while a segment is in reserve', () => {
+  const fixture = opened()
+  const defer = (): boolean =>
+    fixture.group.appendDeferred([textEntry(1, fixture.group.lastIndex() + 1, 'lock')])
+  for (const [end, lastIndex] of [
+    [() => fixture.crash('all'), 1],
+    [() => fixture.close(), 2],
+  ] as const) {
+    assert.equal(defer(), true)
+    fixture.log.flush()
+    fixture.world.runFor(1000)
+    end()
+    fixture.open()
+    fixture.world.runFor(1000)
+    assert.equal(fixture.group.lastIndex(), lastIndex)
+  }
+  fixture.disk.setCapacity(fixture.disk.usedBytes())
+  while (fixture.log.status().preparedBytes > 0) appendMany(fixture, 1)
+  assert.equal(defer(), false)
+})
