@@ -27,7 +27,7 @@ const ROWS_MAX = 256
 /** The most entries that it reads from a range of an index. */
 const ENTRIES_MAX = 32
 
-/** Where the query finds `owner`'s rows; null if there may be too many, or if it needs another order than their keys'. */
+/** Where the query finds `owner`'s rows; null if there may be too many, or if they must come in an index's order. */
 export function pointReadTarget(
   source: TableQuery,
   owner: string,
