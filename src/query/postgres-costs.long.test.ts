@@ -60,6 +60,7 @@ test('Q8: encoding stops when the labels of an enum make a write plan too large'
   const outcome = await sessionWith(
     `CREATE TYPE long AS ENUM (${list(1_000, (at) => `'${`${at}`.padStart(63, 'x')}'`)})`,
     'CREATE TABLE u (id int PRIMARY KEY, e long)',
+    'INSERT INTO u VALUES (1, enum_first(NULL::long))',
   )
   assert.match(await outcome(`DELETE FROM u WHERE ${list(400, () => 'e = e', ' OR ')}`), /enum labels/)
 })

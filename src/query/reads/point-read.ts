@@ -25,7 +25,7 @@ import { execute } from '../waits.ts'
 /** The most rows that one command reads. */
 const ROWS_MAX = 256
 /** The most entries that it reads from a range of an index. */
-const ENTRIES_MAX = 32
+export const ENTRIES_MAX = 32
 
 /** Where the query finds `owner`'s rows; null if there may be too many, or if they must come in an index's order. */
 export function pointReadTarget(

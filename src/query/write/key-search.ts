@@ -15,7 +15,8 @@ import { compile } from '../../sql/expression/compile.ts'
 import type { EvalFrame, Evaluate, StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { evaluateHoisted } from '../../sql/expression-binder/hoist.ts'
-import { chooseAccessPath, isNarrowed } from '../../sql/planner/access-path.ts'
+import { type AccessPath, chooseAccessPath, isNarrowed } from '../../sql/planner/access-path.ts'
+import { estimatorOfValues } from '../../sql/planner/table-estimator.ts'
 import { readChange } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -26,7 +27,8 @@ import type { InsertedRow, SearchSnapshot, WriteInputs } from '../../sql/write-f
 import { type ComputedRows, evaluateAll, type TargetAccess } from '../../sql/write-plan/prepared-write.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { StatementCall } from '../call.ts'
-import { pointRead, targetOfPath } from '../reads/point-read.ts'
+import { estimatesFor } from '../host.ts'
+import { ENTRIES_MAX, pointRead, targetOfPath } from '../reads/point-read.ts'
 import { type QueryDeps, runSelect } from '../reads/select.ts'
 import { cached } from '../runtime/cached.ts'
 import { guardKeyspace } from '../scans/keyspace-guard.ts'
@@ -37,10 +39,10 @@ import { filtersOf } from '../scans/reads.ts'
 /** The most rounds of a search. A table that needs more changes faster than it can be read. */
 const ROUNDS = 20
 
-/** So many executions of a plan go straight to a scan after a point read has not sufficed. */
+/** After so many executions of a plan that has no lookup, it is considered again. */
 const SKIPPED_LOOKUPS = 64
-/** A lookup is planned without statistics, as for a table of this size. */
-const ASSUMED_ROWS = 1_000_000
+/** A lookup is planned for at least so many rows, because it is cheaper than a scan even in a small table. */
+const ASSUMED_ROWS = 10_000
 
 export interface FoundInputs extends Omit<WriteInputs, 'values'> {
   /** No read barrier has preceded the search. Its one row has a unique value, so no other can match while it does. */
@@ -89,22 +91,36 @@ export function keyFinder(
   return () => (search.found === null ? lookUp(search) : findKeys(search))
 }
 
-/** A point read has a bounded cost, so one path serves all executions of a plan. */
-const lookupOf = cached(({ table, condition }: TargetAccess) => {
-  const request = { where: condition, order: null, take: Number.POSITIVE_INFINITY, tableRows: ASSUMED_ROWS }
-  const path = chooseAccessPath(table, request)
-  return {
-    path: isNarrowed(path) && path.union.length === 0 && table.kind !== 'stream' ? path : null,
-    skipped: 0,
-  }
-})
+/** A point read has a bounded cost, so one path serves the executions of a plan until it has too many rows. */
+const lookupOf = cached((_access: TargetAccess): { path: AccessPath | null; skipped: number } => ({
+  path: null,
+  skipped: 0,
+}))
+
+/** Unlike in searchPath(), the values affect only the estimates, so the path is right for any others. */
+function lookupPath({ deps, call, access: { table, condition }, frame }: KeySearch): AccessPath | null {
+  const rows = call.tables.rowsOf(table.id)
+  const tableRows = Math.max(rows, ASSUMED_ROWS)
+  const estimator = estimatorOfValues(table, estimatesFor(deps.host, call), frame.values)
+  const path = chooseAccessPath(table, {
+    where: condition,
+    order: null,
+    take: Number.POSITIVE_INFINITY,
+    tableRows,
+    estimator,
+  })
+  const isWide = estimator.hasStatistics && (path.rows * rows) / tableRows > ENTRIES_MAX
+  return isNarrowed(path) && path.union.length === 0 && !isWide ? path : null
+}
 
 function* lookUp(search: KeySearch): Pauses<FoundInputs> {
   const { deps, call, access, frame } = search
   const { table } = access
-  const lookup = lookupOf(access)
-  if (lookup.path === null || lookup.skipped-- > 0 || call.transaction?.allowsFastPath(table.id) === false)
+  if (table.kind === 'stream' || call.transaction?.allowsFastPath(table.id) === false)
     return yield* findKeys(search)
+  const lookup = lookupOf(access)
+  if (lookup.path === null && lookup.skipped++ % SKIPPED_LOOKUPS === 0) lookup.path = lookupPath(search)
+  if (lookup.path === null) return yield* findKeys(search)
   const { tables } = deps.host.group.state
   const target = targetOfPath(table, lookup.path, call.actor.owner, frame)
   const options = deps.reads.optionsOf(call, [table])
@@ -114,8 +130,10 @@ function* lookUp(search: KeySearch): Pauses<FoundInputs> {
     const rows =
       target &&
       (yield* pointRead(table, target, call, isStale ? { ...options, consistency: 'stale' } : options))
-    lookup.skipped = rows === null ? SKIPPED_LOOKUPS : 0
-    if (rows === null) return yield* findKeys(search)
+    if (rows === null) {
+      lookup.path = null
+      return yield* findKeys(search)
+    }
     const found = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
     const keys: ByteString[] = []
     try {
