@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
+import { STAMP_MS } from '../replica/time/wall-clocks.ts'
 import { GcTrigger, waitMs } from './gc-tuning.ts'
 
 const TUNING = JSON.stringify(new URL('./gc-tuning.ts', import.meta.url).href)
@@ -24,7 +25,7 @@ test('the heap may grow to three times its size before the next full collection'
   assert.ok(Math.abs(growth - 3) < 0.05, `it may grow to ${growth} times its size`)
 })
 
-test('the heap shrinks after each hour without work', () => {
+test('the heap shrinks after each half hour without work, and so between the stamps of an idle leader', () => {
   const script = `
     const { mock } = await import('node:test')
     const { getHeapStatistics } = await import('node:v8')
@@ -40,12 +41,14 @@ test('the heap shrinks after each hour without work', () => {
       for (let i = 0; i < minutes; i++) mock.timers.tick(60_000)
       return getHeapStatistics().total_physical_size < before / 2
     }
-    const results = [shrinksIn(59)]
+    const results = [shrinksIn(29)]
     work++
-    console.log(...results, shrinksIn(60), shrinksIn(1), shrinksIn(59), shrinksIn(1))`
+    results.push(shrinksIn(30), shrinksIn(1), shrinksIn(29), shrinksIn(1))
+    work++
+    console.log(...results, shrinksIn(${STAMP_MS / 60_000}))`
   const flags = ['--expose-gc', '--no-warnings', '--input-type=module', '--eval', script]
   const output = execFileSync(process.execPath, flags, { encoding: 'utf8' })
-  assert.equal(output.trim(), 'false false true false true')
+  assert.equal(output.trim(), 'false false true false true true')
 })
 
 test('objects are allocated in the young generation, however many of their kind have survived', () => {

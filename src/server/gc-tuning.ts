@@ -40,7 +40,8 @@ const FULL_HEAP_SHARE = 2 / 3
 const HEAP_RESERVE_BYTES = 128 * MiB
 /** A check of the budget holds for this multiple of its duration. Refused clients may retry without end. */
 const CHECK_HOLDS = { over: 30, within: 2 }
-const IDLE_MINUTES = 60
+/** An idle leader stamps an entry every hour (R12), which counts as work, so no node is ever idle for that long. */
+const IDLE_MINUTES = 30
 
 /**
  * A small buffer keeps its whole slab of Node's pool in memory. With the default of 64 KiB, a command that keeps a few
@@ -64,7 +65,7 @@ export function allocateYoung(): void {
 }
 
 /**
- * Returns the memory of garbage to the system after each hour in which `work`, a counter, has not changed. Most
+ * Returns the memory of garbage to the system after each half hour in which `work`, a counter, has not changed. Most
  * optimized code goes with it. Timers alone leave about 20 MiB of garbage in an hour.
  */
 export function shrinkWhenIdle(work: () => number): void {
