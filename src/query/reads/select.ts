@@ -127,15 +127,28 @@ export function runSelect(
     call.control.output = null
   const hasEffects = sequences ?? advisoryLocks ?? takesTransactionId ?? plan.uses.exportsSnapshot
   const query = hasEffects ? runWithEffects(host, call, plan, frame.context, attempt) : attempt(undefined)
-  const showsIds = plan.uses.idSnapshot ?? (takesTransactionId && call.transaction === null)
-  return showsIds ? thenSyncLocks(host, query) : query
+  return takesTransactionId && call.transaction === null ? thenSyncLocks(host, query) : query
 }
 
-/** R23: the ids that a query has shown must not be issued again after a crash. A commit does this for its own id. */
+/** R23: the id that a query has taken must not be issued again after a crash. A commit does this for its own. */
 function* thenSyncLocks({ group }: QueryHost, query: Pauses<StatementResult>): Pauses<StatementResult> {
   const result = yield* query
   yield* wait((done) => group.syncLocks(done))
   return result
+}
+
+/** R23: nor must the ids of its snapshot. A cursor shows them long before the query ends. */
+function afterSyncLocks({ group }: QueryHost, execution: QueryExecution, ready: () => void): QueryExecution {
+  let isSynced = false
+  group.syncLocks(() => {
+    isSynced = true
+    ready()
+  })
+  return {
+    step: (slice) => (isSynced ? execution.step(slice) : 'waiting'),
+    close: () => execution.close?.(),
+    memory: execution.memory,
+  }
 }
 
 function executeSelect(reads: SqlReads, run: SelectRun): Pauses {
@@ -274,7 +287,8 @@ function* readSnapshot(reads: SqlReads, run: SelectRun): Pauses {
     run.onAttempt?.(query)
     const writer = run.openWriter?.(query)
     const sources = new Map(tables.map((table) => [table, sourceOf(table)]))
-    return run.over((table) => must(sources.get(table), 'source of a table'), ready, writer)
+    const execution = run.over((table) => must(sources.get(table), 'source of a table'), ready, writer)
+    return run.plan.uses.idSnapshot ? afterSyncLocks(call.host, execution, ready) : execution
   }
   // M14: with shards, a transaction takes its snapshot only for its first table.
   const isStarted = transaction?.isStarted !== false
