@@ -10,7 +10,7 @@ import { OK_REPLY } from '../../protocol/reply.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { keyTypesOf } from '../../sql/rows/layout.ts'
 import { countedSize, fillXmin, seqOf } from '../../sql/rows/row-codec.ts'
-import { keySuffix, kindAt, kinds, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { keySuffix, kindAt, kinds, type TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import { internalCommand } from '../commands/command.ts'
@@ -95,7 +95,8 @@ export class PrivateContext implements WriteContext {
 
   constructor(base: CommandContext, state: PrivateState, locks: LockCheck) {
     const { writeSet, snapshot = null, isDeferred, skipsActions, hasChangedSchema, transactionId } = state
-    this.#store = new LayeredStore(base.rows, writeSet, base.meter)
+    this.tables = this.replication = new PrivateTables(base, state)
+    this.#store = new LayeredStore(base.rows, writeSet, base.meter, this.tables)
     this.rows = new Rows(this.#store, base.work, base.meter)
     this.rows.begin(true)
     this.hasTransactionIds = base.hasTransactionIds
@@ -113,7 +114,6 @@ export class PrivateContext implements WriteContext {
     this.skipsActions = skipsActions
     this.committed = base.rows
     this.stampMs = base.stampMs
-    this.tables = this.replication = new PrivateTables(base, state)
     this.forecast =
       base.engineLevel >= LARGE_COMMITS_LEVEL
         ? new CommitForecast(base.meter, this.tables, this.#writeSet)
@@ -144,7 +144,9 @@ export class PrivateContext implements WriteContext {
 
   /** O15: whether the run would read the same from the applied state again. It can miss. */
   hasCurrentReads({ rows, tables, layers, engineLevel }: CommandContext): boolean {
-    if (this.tables.isVolatile || this.#store.hasReadRange) return false
+    const { watched, hasExpiry } = this.tables
+    if (hasExpiry || (watched !== null && layers.merging.length > 0)) return false
+    if (watched?.entries().some(([id, changes]) => tables.changesOf(id) !== changes)) return false
     if (tables.definitions !== this.#committedDefinitions || engineLevel !== this.engineLevel) return false
     for (const [key, before] of this.#store.stored) {
       if (layers.merging.length > 0 && layers.overlapping(key, `${key}\0`) !== undefined) return false
@@ -235,8 +237,10 @@ class PrivateTables {
   readonly definitions: Definitions
   readonly takeSeq: () => number
   readonly takeIds: (stampMs: number, count: number) => number
-  /** The run has used a row count or the expiry of rows. */
-  isVolatile = false
+  /** The run has used the expiry of rows. */
+  hasExpiry = false
+  /** The change counters of the tables whose row counts or ranges the run has read. */
+  watched: Map<number, number> | null = null
   readonly #base: CommandContext
   readonly #state: PrivateState
 
@@ -247,8 +251,12 @@ class PrivateTables {
     this.#state = state
   }
 
+  watch(id: number): void {
+    this.watched = (this.watched ?? new Map()).set(id, this.changesOf(id))
+  }
+
   rowsOf(id: number): number {
-    this.isVolatile = true
+    this.watch(id)
     return this.#base.tables.rowsOf(id) + this.#state.writeSet.addedRows(id)
   }
 
@@ -263,7 +271,7 @@ class PrivateTables {
   }
 
   expiredSeq(table: TableDefinition, ms: number): number {
-    this.isVolatile ||= table.kind === 'stream'
+    this.hasExpiry ||= table.kind === 'stream'
     return this.#base.tables.expiredSeq(table, ms)
   }
 
@@ -295,10 +303,12 @@ export class LayeredStore implements EngineStore {
   hasReadRange = false
   forecast: CommitForecast | null = null
   readonly #base: Rows
+  readonly #tables: PrivateTables | undefined
   readonly #writeSet: WriteSet
   readonly #meter: CostMeter
 
-  constructor(base: Rows, writeSet: WriteSet, meter: CostMeter) {
+  constructor(base: Rows, writeSet: WriteSet, meter: CostMeter, tables?: PrivateTables) {
+    this.#tables = tables
     this.#meter = meter
     this.#base = base
     this.#writeSet = writeSet
@@ -316,6 +326,7 @@ export class LayeredStore implements EngineStore {
 
   range(from: ByteString, to: ByteString, limit: number, valueBytes: number): readonly Row[] {
     this.hasReadRange = true
+    this.#tables?.watch(tableAt(from))
     const found: Row[] = []
     const written = this.#writeSet.range(from, to)
     let next = written.next().value

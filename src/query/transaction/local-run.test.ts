@@ -221,3 +221,19 @@ test('a write that finds no row waits for an exclusive lock, and then sees what 
     assert.deepEqual(await searched, [['0']])
   }
 })
+
+test('O15: a cascade is reused unless a table that it has searched has changed', async ({ mock }) => {
+  const [first, second] = await sessions()
+  await second.run(
+    'CREATE TABLE line (id serial PRIMARY KEY, parent int REFERENCES parent ON DELETE CASCADE)',
+    'INSERT INTO parent VALUES (2, 0); INSERT INTO line (parent) VALUES (1), (2)',
+  )
+  const attempts = mock.method(Transaction.prototype, 'privateState')
+  await first.run('DELETE FROM parent WHERE id = 1')
+  assert.equal(attempts.mock.callCount(), 1)
+  const answer = await untilLock(first, 'DELETE FROM parent WHERE id = 2 RETURNING id')
+  await second.run('INSERT INTO line (parent) VALUES (2)')
+  first.node.executor.release()
+  assert.equal(await answer(), '2')
+  assert.deepEqual(await first.run('SELECT * FROM line'), [])
+})
