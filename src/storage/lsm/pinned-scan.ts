@@ -2,6 +2,7 @@
  * Range scan over a pinned state, forward or in reverse, in time slices. A block that is not in memory ends the slice.
  * The next slice resumes after the last visited row, so each row is visited once.
  */
+
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { RowSpan } from '../../lib/row-span.ts'
@@ -15,6 +16,7 @@ import { RowView } from './row-view.ts'
 import { RunSource } from './run-source.ts'
 import type { SSTable } from './sstable.ts'
 import type { BlockReader, PinnedSources } from './state.ts'
+import { TOMBSTONES_MIN } from './tombstone-gaps.ts'
 import { ascends, MISS, type ScanBounds, type ScanRange, type VisitBorrowedRow } from './types.ts'
 import { type HeldBlock, type MissingBlock, runParts, type SortedRun, sizeOfHeld } from './version.ts'
 
@@ -30,7 +32,7 @@ const TOUCHED_BLOCKS = 8
 /** After this many consecutive tombstones, and each multiple of it, the scan checks whether it is in a known gap. */
 const GAP_CHECK_INTERVAL = 16
 /** O10: this many consecutive tombstones trigger a scan of the newest state, so that later pins know the gap. */
-const DELETED_MANY = 256
+const DELETED_MANY = TOMBSTONES_MIN + GAP_CHECK_INTERVAL
 /** Fewer rows are visited one by one. */
 const SPAN_MIN = 8
 const STOPPED = -1

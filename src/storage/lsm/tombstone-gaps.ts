@@ -9,7 +9,7 @@
 import type { ByteString } from '../../lib/bytes.ts'
 
 /** A shorter sequence of tombstones is as fast to scan as to look up. */
-const TOMBSTONES_MIN = 64
+export const TOMBSTONES_MIN = 64
 /** Every put searches the gaps, so all are forgotten when there are more than this. */
 const GAPS_MAX = 1_024
 /** Further requests for discovery are dropped. The next scan of such a range repeats its request. */
