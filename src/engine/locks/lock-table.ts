@@ -352,7 +352,8 @@ function grantsToCheck(lock: StoredLock | null, mode: LockMode): readonly Stored
 }
 
 function anyBlocks(claims: readonly StoredClaim[], mode: LockMode, holder: HolderId | null): boolean {
-  return claims.some((claim) => blocks(claim, mode, holder))
+  for (const claim of claims) if (blocks(claim, mode, holder)) return true
+  return false
 }
 
 function blocks(claim: StoredClaim, mode: LockMode, holder: HolderId | null): boolean {

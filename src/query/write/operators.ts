@@ -150,6 +150,7 @@ function* execute(
     store.runs.snapshotSeq = call.transaction.host.group.state.tables.lastSeq
     if (isLarge) store.beginLarge(locksTable ? operationsOf(must(write, 'write')) : [])
     writer = new TriggerWriter(call, store, uses)
+    writer.numbered = write
     const isPlainInsert = write?.verb === 'insert' && write.conflict === null && !store.returnsRows
     if (isPlainInsert && !locksLate && !writer.isRowByRow && writesOnce(uses))
       writer.load = new InsertLoad(store, frame.context.nowMicros)

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sourcePositionOf } from '../../sql/parser/source-position.ts'
+import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const ITEMS = `CREATE TABLE items (id BIGINT PRIMARY KEY, name TEXT NOT NULL UNIQUE,
@@ -94,5 +95,14 @@ test('an ambiguous column in an upsert has its position', async () => {
     const { error } = await node.answer(text, [], {}, { dialect: 'postgres' })
     assert.ok(error?.kind === 'sql' && error.failure.code === 'AMBIGUOUS_NAME', text)
     assert.equal(sourcePositionOf(text, error.failure.at).offset, text.lastIndexOf('price'), text)
+  }
+})
+
+test('an insert that runs in batches counts its rows from the first', async (t) => {
+  t.after(lowerLimits({ sqlChangedRows: 20, sqlCommitRows: 40 }))
+  for (const node of [await items(), new SqlNode()]) {
+    await node.rows(ITEMS.replace('TABLE', 'TABLE IF NOT EXISTS'))
+    const text = "INSERT INTO items SELECT g + 1, 'n' || g, 90 - g FROM generate_series(1, 100) g"
+    assert.match((await failure(node, text))[0], /^CHECK constraint violation: .* \(row 91\)$/)
   }
 })

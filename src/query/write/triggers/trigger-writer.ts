@@ -17,7 +17,7 @@ import {
 } from '../../../sql/binder/fired-triggers.ts'
 import { columnMapping, PartitionRow } from '../../../sql/binder/partition-columns.ts'
 import type { StatementUses } from '../../../sql/binder/uses.ts'
-import type { RowOperation } from '../../../sql/binder/write-operation.ts'
+import type { BlockWrite, RowOperation } from '../../../sql/binder/write-operation.ts'
 import {
   isConflict,
   type NewRowValues,
@@ -35,6 +35,7 @@ import { isViewTable } from '../../../sql/schema/view-table.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import { tooManyRows } from '../../../sql/write-format/row-limit.ts'
 import type { TransactionCall } from '../../call.ts'
+import { numbered } from '../../transaction/batcher.ts'
 import { mayBeLarge } from '../../transaction/obstacles.ts'
 import type { InsertLoad } from '../load.ts'
 import { PartitionWriter } from '../partition-writer.ts'
@@ -67,6 +68,9 @@ export class TriggerWriter implements RowWriter {
   readonly #reserved = new Map<ByteString, QueuedEvent>()
   /** It takes the statement's rows, unless they need triggers or gateway expressions. */
   load: InsertLoad | null = null
+  /** The insert whose errors name a row by its position in the whole statement, and the rows of its earlier batches. */
+  numbered: BlockWrite | null = null
+  #earlierRows = 0
   /** The row whose BEFORE triggers are running, or else those that are being inserted. It locates an error. */
   current: readonly NewRowValues[] = []
 
@@ -240,9 +244,19 @@ export class TriggerWriter implements RowWriter {
       return own?.needsRows ? this.#keepInserted(own, inserting) : inserting
     }
     const [event, update] = this.#events.get(write) ?? []
-    return event === undefined
-      ? (this.load ?? this.store).insert(write, rows)
-      : this.#insert(write, rows, event, update, check)
+    if (event !== undefined) return this.#insert(write, rows, event, update, check)
+    const inserting = (this.load ?? this.store).insert(write, rows)
+    return write === this.numbered && this.isLarge ? this.#numbering(inserting, rows.length) : inserting
+  }
+
+  *#numbering<T>(inserting: Pauses<T>, count: number): Pauses<T> {
+    try {
+      return yield* inserting
+    } catch (thrown) {
+      throw numbered(thrown, this.#earlierRows, count)
+    } finally {
+      this.#earlierRows += count
+    }
   }
 
   change(
