@@ -58,7 +58,7 @@ export class LockLimits {
 
   #hasOverdraft(holder: StoredHolder): boolean {
     const lock = this.#store.lock(OVERDRAFT_LOCK.name)
-    return lock !== null && hasGrant(lock, holder, () => true)
+    return hasGrant(lock, holder)
   }
 
   #sharedLimit(client: HolderClient, bytes: number, isSmall: boolean): LockLimit | null {

@@ -11,7 +11,7 @@ import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { type Meter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
 import { readClient, readRequest, writeClient, writeRequest } from './lock-codec.ts'
-import { LOCK_KINDS } from './lock-request.ts'
+import { LOCK_KINDS, type LockMode, modeCovers } from './lock-request.ts'
 import {
   type HolderClient,
   type HolderId,
@@ -372,16 +372,24 @@ export function compareHolders(a: HolderId, b: HolderId): number {
   return a.session - b.session || a.number - b.number
 }
 
-/** A table's lock may have a grant for every holder, so this is a binary search. */
+/**
+ * Whether the holder has a grant that makes one in `mode` unnecessary, or without a mode any. Each mode of a session
+ * lock is released separately, so there only the same mode will do. A table's lock may have a grant for every holder,
+ * so this is a binary search.
+ */
 export function hasGrant(
-  lock: StoredLock,
+  lock: StoredLock | null,
   holder: HolderId,
-  matches: (grant: LockClaim) => boolean,
+  mode?: LockMode,
+  scope?: LockScope,
 ): boolean {
+  if (lock === null) return false
   for (let at = endOfGrants(lock, holder) - 1; at >= 0; at--) {
     const grant = lock.grants[at] as StoredClaim
     if (compareHolders(grant.holder, holder) !== 0) break
-    if (matches(grant)) return true
+    if (mode === undefined) return true
+    if (grant.scope === scope && (scope === 'session' ? grant.mode === mode : modeCovers(grant.mode, mode)))
+      return true
   }
   return false
 }

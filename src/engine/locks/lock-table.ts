@@ -20,14 +20,7 @@ import { BusyPeriod } from './busy-period.ts'
 import { DeadlockSearch } from './deadlock-search.ts'
 import type { LockOrder, LockRelease } from './lock-codec.ts'
 import { LockLimits } from './lock-limits.ts'
-import {
-  LOCK_KINDS,
-  type LockMode,
-  type LockRequest,
-  modeCovers,
-  modesConflict,
-  ownerLockOf,
-} from './lock-request.ts'
+import { LOCK_KINDS, type LockMode, type LockRequest, modesConflict, ownerLockOf } from './lock-request.ts'
 import {
   compareHolders,
   hasGrant,
@@ -128,7 +121,7 @@ export class LockTable implements LocksView {
   }
 
   holds(holder: HolderId, { name, mode }: LockRequest, scope: LockScope = 'transaction'): boolean {
-    return isHeld(this.store.lock(name), holder, mode, scope)
+    return hasGrant(this.store.lock(name), holder, mode, scope)
   }
 
   conflicts({ name, mode }: LockRequest, holder: HolderId | null = null): boolean {
@@ -245,7 +238,7 @@ export class LockTable implements LocksView {
     const lock = this.store.lock(request.name)
     this.#meter.charge(CLAIM_COST + STEP_COST * (lock?.queue.length ?? 0))
     const hasConflict = this.check(request, holder, lock)
-    if (isHeld(lock, holder, request.mode, request.scope)) return DONE
+    if (hasGrant(lock, holder, request.mode, request.scope)) return DONE
     const isFirst = lock !== null && this.goesFirst(holder, lock)
     const isBlocked =
       hasConflict || (!isFirst && lock !== null && anyBlocks(lock.queue, request.mode, holder))
@@ -262,7 +255,7 @@ export class LockTable implements LocksView {
 
   /** The waiting requests may be waiting for this very holder, so queueing behind them would be a deadlock. */
   goesFirst(holder: StoredHolder, lock: StoredLock): boolean {
-    return hasGrant(lock, holder, () => true)
+    return hasGrant(lock, holder)
   }
 
   /** P16: the graph had no cycle before the holder's request was queued, so every cycle goes through the holder. */
@@ -330,14 +323,6 @@ export class LockTable implements LocksView {
       if (OWNING_KINDS.includes(lock.name[0])) this.#onOwnerReleased?.(lock.name)
     }
   }
-}
-
-/** Each mode of a session lock is released separately, so there only the same mode will do. */
-function isHeld(lock: StoredLock | null, holder: HolderId, mode: LockMode, scope: LockScope): boolean {
-  if (lock === null) return false
-  const suffices = (grant: LockClaim): boolean =>
-    grant.scope === scope && (grant.mode === mode || (scope !== 'session' && modeCovers(grant.mode, mode)))
-  return hasGrant(lock, holder, suffices)
 }
 
 /**
