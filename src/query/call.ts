@@ -77,6 +77,8 @@ export interface PlanHints {
   checksSchema: boolean
   /** F2: how often the rules epoch has moved on from the statement's write plan. */
   outdatedPlans: number
+  /** A row that was found without a read barrier no longer matched, so the next search has one. */
+  hasFoundStaleRow: boolean
   /** Set once the command of a single write has given way to operators. It may have found too many rows to lock. */
   givenWay: { readonly locksTable: boolean } | null
   /** P22: a scan has shown that a lower limit of a column changes values, so its table must be rewritten after all. */
@@ -91,6 +93,7 @@ export function noHints(): PlanHints {
     hasRecentSchema: false,
     checksSchema: false,
     outdatedPlans: 0,
+    hasFoundStaleRow: false,
     givenWay: null,
     mustRewrite: false,
     longConstants: undefined,

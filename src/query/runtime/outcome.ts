@@ -16,6 +16,7 @@ type RestartReason =
   | 'locks'
   | 'sequence'
   | 'keys'
+  | 'stale row'
   | 'transaction'
   | 'settings'
   | 'idempotency'

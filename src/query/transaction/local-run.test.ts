@@ -192,6 +192,8 @@ test('a write by a unique key finds the row that has the value by the time of it
   await second.run("UPDATE users SET email = NULL WHERE id = 7; UPDATE users SET email = 'u7' WHERE id = 8")
   first.node.executor.release()
   assert.equal(await answer(), '8')
+  // Two such writes could deadlock if they kept the lock of the row that they have left.
+  assert.deepEqual(await second.run('SELECT id FROM users WHERE id = 7 FOR UPDATE NOWAIT'), [['7']])
 })
 
 for (const where of ["email = 'nobody'", "email = 'u7' AND n = 5", 'team = -1', 'n = 5']) {

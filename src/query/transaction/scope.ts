@@ -104,7 +104,8 @@ function runYieldingLocks<Result>(
   control.statement.mayYieldLocks = () => mark.hasNewLocks() && mayRestart()
   return runAttempts({
     attempt: () => run(call),
-    restore: ({ reason }) => reason === 'keys' && mark.restore({ keepsLocks: true }),
+    restore: ({ reason }) =>
+      (reason === 'keys' || reason === 'stale row') && mark.restore({ keepsLocks: reason === 'keys' }),
     recover: (thrown) => {
       if (!isDeadlock(thrownError(thrown) ?? null) || !mayRestart()) throw thrown
       isFirst = false

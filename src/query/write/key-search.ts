@@ -125,8 +125,9 @@ function* lookUp(search: KeySearch): Pauses<FoundInputs> {
   const target = targetOfPath(table, lookup.path, call.actor.owner, frame)
   const options = deps.reads.optionsOf(call, [table])
   const isUnique = target !== null && 'indexed' in target && !('from' in target.indexed)
+  const mayBeStale = search.mayBeStale && !call.hints.hasFoundStaleRow
   // A stale state serves only to find a row. That there is none, or an error, needs a barrier.
-  for (let isStale = isUnique && search.mayBeStale && options.consistency !== 'stale'; ; isStale = false) {
+  for (let isStale = isUnique && mayBeStale && options.consistency !== 'stale'; ; isStale = false) {
     const rows =
       target &&
       (yield* pointRead(table, target, call, isStale ? { ...options, consistency: 'stale' } : options))

@@ -142,8 +142,11 @@ export function* runLocalWrite(
       if (triedCost > 0.75 * RUN_COST_MAX) throw tooExpensive(rowCountOf(plan))
     }
     effect = yield* runWritePlanLocally(call, plan, isFinder(inputs) && !isStale, nowMs * 1000)
-    // Another row may have had the unique value all along. This node has caught up by now.
-    if (isStale && effect.returned.length === 0) throw new Restart('keys')
+    if (isStale && effect.returned.length === 0) {
+      // Another row may have had the unique value all along. Keeping this one's lock could cause a deadlock.
+      call.hints.hasFoundStaleRow = true
+      throw new Restart('stale row')
+    }
   } catch (thrown) {
     const error = thrownError(thrown)
     if (error?.kind !== 'sql') return { thrown }
