@@ -186,6 +186,24 @@ test('a write by a unique key takes the round trips of one by the primary key, a
   assert.equal((await first.run('UPDATE users SET n = 2 WHERE team = 20 RETURNING id')).length, 341)
 })
 
+test('partial and expression indexes serve such writes too, whatever the values of the first', async ({
+  mock,
+}) => {
+  const [first, second] = await withUsers()
+  await second.run(
+    'ALTER TABLE users DROP CONSTRAINT users_email_key',
+    'CREATE UNIQUE INDEX ON users (upper(email)) WHERE n IS NOT NULL',
+    "CREATE UNIQUE INDEX ON users (n) WHERE email = 'u1'",
+    'UPDATE users SET n = id',
+  )
+  const update = (where: string) => second.run(`UPDATE users SET team = 0 WHERE ${where} RETURNING id`)
+  for (const id of [1, 2]) assert.deepEqual(await update(`n = ${id} AND email = 'u${id}'`), [[`${id}`]])
+  const pin = mock.method(first.node.executor.store, 'pin')
+  for (const id of [7, 8])
+    assert.deepEqual(await update(`upper(email) = 'U${id}' AND n IS NOT NULL`), [[`${id}`]])
+  assert.equal(pin.mock.callCount(), 0)
+})
+
 test('a write by a unique key finds the row that has the value by the time of its lock', async () => {
   const [first, second] = await withUsers()
   const answer = await untilLock(first, "UPDATE users SET n = 1 WHERE email = 'u7' RETURNING id")

@@ -108,6 +108,7 @@ function lookupPath({ deps, call, access: { table, condition }, frame }: KeySear
     take: Number.POSITIVE_INFINITY,
     tableRows,
     estimator,
+    holds: (part, test) => part.kind === 'constant' && test(part.value),
   })
   const isWide = estimator.hasStatistics && (path.rows * rows) / tableRows > ENTRIES_MAX
   return isNarrowed(path) && path.union.length === 0 && !isWide ? path : null
