@@ -27,14 +27,14 @@ test('small functions are inlined, however many a request calls', () => {
   assert.equal(inlinedCalls('optimizeSmallFunctions()'), CALLS)
 })
 
-function callsUntilOptimized(setUp: string): number {
+function callsUntilOptimized(tier: string, setUp: string): number {
   const script = `
     const { optimizeSooner } = await import(${JSON.stringify(new URL('./jit-tuning.ts', import.meta.url).href)})
     ${setUp}
     const step = (x) => ((x + 1) ^ (x + 2) ^ (x + 3) ^ (x + 4) ^ (x + 5) ^ (x + 6)) & 255
     function count() {
       let calls = 0
-      while (!%ActiveTierIsTurbofan(step) && calls < 100_000) step(calls++)
+      while (!%ActiveTierIs${tier}(step) && calls < 100_000) step(calls++)
       return calls
     }
     %NeverOptimizeFunction(count)
@@ -46,8 +46,28 @@ function callsUntilOptimized(setUp: string): number {
 }
 
 test('a function is optimized after fewer than half as many calls', () => {
-  const [usual, tuned] = [callsUntilOptimized(''), callsUntilOptimized('optimizeSooner()')]
-  assert.ok(tuned < usual / 2, `${tuned} calls instead of ${usual}`)
+  for (const tier of ['Maglev', 'Turbofan']) {
+    const [usual, tuned] = [callsUntilOptimized(tier, ''), callsUntilOptimized(tier, 'optimizeSooner()')]
+    assert.ok(tuned < usual / 2, `${tier}: ${tuned} calls instead of ${usual}`)
+  }
+})
+
+/** The state of an inline cache that has seen eight shapes. */
+function cacheState(setUp: string): string | undefined {
+  const script = `
+    const { trackMoreShapes } = await import(${JSON.stringify(new URL('./jit-tuning.ts', import.meta.url).href)})
+    ${setUp}
+    const read = (object) => object.probed;
+    %PrepareFunctionForOptimization(read)
+    for (const name of 'abcdefgh') read({ [name]: 0, probed: 1 });
+    %DebugPrint(read)`
+  const flags = ['--allow-natives-syntax', '--input-type=module', '--eval', script]
+  const { stdout } = spawnSync(process.execPath, flags, { encoding: 'utf8' })
+  return stdout.match(/slot #0 LoadProperty (\w+)/)?.[1]
+}
+
+test('a property access stays specialized for eight shapes', () => {
+  assert.deepEqual([cacheState(''), cacheState('trackMoreShapes()')], ['MEGAMORPHIC', 'POLYMORPHIC'])
 })
 
 function shrinksWhenIdle(setUp: string, ms: number): boolean {

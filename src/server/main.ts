@@ -40,7 +40,12 @@ import {
   shrinkWhenIdle,
   useSmallSlabs,
 } from './gc-tuning.ts'
-import { keepCodeThroughPauses, optimizeSmallFunctions, optimizeSooner } from './jit-tuning.ts'
+import {
+  keepCodeThroughPauses,
+  optimizeSmallFunctions,
+  optimizeSooner,
+  trackMoreShapes,
+} from './jit-tuning.ts'
 import { fileJobCatalogModule, jobCatalogModule } from './job-catalog.ts'
 import { LiveConfig, type LiveParts } from './live-config.ts'
 import { type NodeLog, type NodeLogLevel, openLog } from './logging.ts'
@@ -322,6 +327,7 @@ class NodeProcess {
     allocateYoung()
     optimizeSmallFunctions()
     optimizeSooner()
+    trackMoreShapes()
     keepCodeThroughPauses()
     // A follower is in use even if it has no clients.
     const applied = (): number => groups.all.reduce((sum, group) => sum + group.position().appliedIndex, 0)
