@@ -77,8 +77,8 @@ export interface PlanHints {
   checksSchema: boolean
   /** F2: how often the rules epoch has moved on from the statement's write plan. */
   outdatedPlans: number
-  /** A row that was found without a read barrier no longer matched, so the next search has one. */
-  hasFoundStaleRow: boolean
+  /** A write must not look for its row without a read barrier, because it could not verify the row or has failed to. */
+  needsFreshSearch: boolean
   /** Set once the command of a single write has given way to operators. It may have found too many rows to lock. */
   givenWay: { readonly locksTable: boolean } | null
   /** P22: a scan has shown that a lower limit of a column changes values, so its table must be rewritten after all. */
@@ -93,7 +93,7 @@ export function noHints(): PlanHints {
     hasRecentSchema: false,
     checksSchema: false,
     outdatedPlans: 0,
-    hasFoundStaleRow: false,
+    needsFreshSearch: false,
     givenWay: null,
     mustRewrite: false,
     longConstants: undefined,

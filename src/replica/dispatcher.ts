@@ -95,17 +95,7 @@ export class Dispatcher {
     const session = sessionIn(this.#options.group, options.session)
     if (this.#isTooNew(command)) return done({ reply: errorCodeReply('UPGRADING'), error: 'UPGRADING' })
     if (this.#replica.applier.isStuck && options.consistency !== 'stale') return this.#refuseAsStuck(done)
-    if (command.spec.kind === 'read') this.#read(command, session, options, deadlineMs, done)
-    else this.#write(command, session, options, deadlineMs, done)
-  }
-
-  #write(
-    command: Command,
-    session: OrderedSession,
-    options: ExecuteOptions,
-    deadlineMs: number,
-    done: ExecuteDone,
-  ): void {
+    if (command.spec.kind === 'read') return this.#read(command, session, options, deadlineMs, done)
     const refusal = refusalForSpace(command, this.#supervisor.space.state, this.#options.engine.growthRefused)
     if (refusal !== null) {
       const { result, repeat } = refusal

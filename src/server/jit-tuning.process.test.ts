@@ -7,7 +7,7 @@ const CALLS = 40
 
 function inlinedCalls(setUp: string): number {
   const script = `
-    const { optimizeSmallFunctions } = await import(${JSON.stringify(new URL('./jit-tuning.ts', import.meta.url).href)})
+    const { tuneCompilers } = await import(${JSON.stringify(new URL('./jit-tuning.ts', import.meta.url).href)})
     ${setUp}
     const step = (x) => ((x + 1) ^ (x + 2) ^ (x + 3) ^ (x + 4) ^ (x + 5) ^ (x + 6)) & 255
     const request = (x) => ${'step('.repeat(CALLS)}x${')'.repeat(CALLS)};
@@ -24,12 +24,12 @@ function inlinedCalls(setUp: string): number {
 
 test('small functions are inlined, however many a request calls', () => {
   assert.ok(inlinedCalls('') < CALLS)
-  assert.equal(inlinedCalls('optimizeSmallFunctions()'), CALLS)
+  assert.equal(inlinedCalls('tuneCompilers()'), CALLS)
 })
 
 function callsUntilOptimized(tier: string, setUp: string): number {
   const script = `
-    const { optimizeSooner } = await import(${JSON.stringify(new URL('./jit-tuning.ts', import.meta.url).href)})
+    const { tuneCompilers } = await import(${JSON.stringify(new URL('./jit-tuning.ts', import.meta.url).href)})
     ${setUp}
     const step = (x) => ((x + 1) ^ (x + 2) ^ (x + 3) ^ (x + 4) ^ (x + 5) ^ (x + 6)) & 255
     function count() {
@@ -47,7 +47,7 @@ function callsUntilOptimized(tier: string, setUp: string): number {
 
 test('a function is optimized after fewer than half as many calls', () => {
   for (const tier of ['Maglev', 'Turbofan']) {
-    const [usual, tuned] = [callsUntilOptimized(tier, ''), callsUntilOptimized(tier, 'optimizeSooner()')]
+    const [usual, tuned] = [callsUntilOptimized(tier, ''), callsUntilOptimized(tier, 'tuneCompilers()')]
     assert.ok(tuned < usual / 2, `${tier}: ${tuned} calls instead of ${usual}`)
   }
 })
@@ -55,7 +55,7 @@ test('a function is optimized after fewer than half as many calls', () => {
 /** The state of an inline cache that has seen eight shapes. */
 function cacheState(setUp: string): string | undefined {
   const script = `
-    const { trackMoreShapes } = await import(${JSON.stringify(new URL('./jit-tuning.ts', import.meta.url).href)})
+    const { tuneCompilers } = await import(${JSON.stringify(new URL('./jit-tuning.ts', import.meta.url).href)})
     ${setUp}
     const read = (object) => object.probed;
     %PrepareFunctionForOptimization(read)
@@ -67,7 +67,7 @@ function cacheState(setUp: string): string | undefined {
 }
 
 test('a property access stays specialized for eight shapes', () => {
-  assert.deepEqual([cacheState(''), cacheState('trackMoreShapes()')], ['MEGAMORPHIC', 'POLYMORPHIC'])
+  assert.deepEqual([cacheState(''), cacheState('tuneCompilers()')], ['MEGAMORPHIC', 'POLYMORPHIC'])
 })
 
 function shrinksWhenIdle(setUp: string, ms: number): boolean {

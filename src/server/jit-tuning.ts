@@ -8,7 +8,7 @@ import { setFlagsFromString } from 'node:v8'
 const SMALL_FUNCTION_BYTES = 100
 /** Most functions run once in a request, so by default they would wait for 400 and 3,000 requests. */
 const HOT_CALLS = { maglev: 100, turbofan: 1_000 }
-/** Definitions of tables and indexes have optional fields, and thus more shapes than the default of 4. */
+/** Definitions of tables and indexes have optional fields, and thus more than the 4 shapes that V8 tracks. */
 const SHAPES_MAX = 10
 /** The longest delay that V8 accepts, about 25 days. Each full GC starts it again. */
 const NEVER_MS = 2 ** 31 - 1
@@ -23,18 +23,10 @@ export function keepCodeThroughPauses(): void {
   setFlagsFromString(`--gc-memory-reducer-start-delay-ms=${NEVER_MS}`)
 }
 
-/** Applies to all threads, and to whatever is optimized from now on. */
-export function optimizeSmallFunctions(): void {
+/** Applies to all threads, and to whatever is optimized from now on. The compiler works more in the first seconds. */
+export function tuneCompilers(): void {
   setFlagsFromString(`--max-inlined-bytecode-size-small=${SMALL_FUNCTION_BYTES}`)
-}
-
-/** Applies to all threads. It costs more time in the compiler during the first thousand requests. */
-export function optimizeSooner(): void {
   setFlagsFromString(`--invocation-count-for-maglev=${HOT_CALLS.maglev}`)
   setFlagsFromString(`--invocation-count-for-turbofan=${HOT_CALLS.turbofan}`)
-}
-
-/** Applies to all threads. A property access that has seen more shapes than V8 tracks is a hash table lookup. */
-export function trackMoreShapes(): void {
   setFlagsFromString(`--max-valid-polymorphic-map-count=${SHAPES_MAX}`)
 }

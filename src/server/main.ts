@@ -40,12 +40,7 @@ import {
   shrinkWhenIdle,
   useSmallSlabs,
 } from './gc-tuning.ts'
-import {
-  keepCodeThroughPauses,
-  optimizeSmallFunctions,
-  optimizeSooner,
-  trackMoreShapes,
-} from './jit-tuning.ts'
+import { keepCodeThroughPauses, tuneCompilers } from './jit-tuning.ts'
 import { fileJobCatalogModule, jobCatalogModule } from './job-catalog.ts'
 import { LiveConfig, type LiveParts } from './live-config.ts'
 import { type NodeLog, type NodeLogLevel, openLog } from './logging.ts'
@@ -325,9 +320,7 @@ class NodeProcess {
   /** Once a flag has changed, V8 rejects the bytecode built into Node.js, which doubles the cost of a new thread. */
   #tuneRuntime({ groups }: Node, { frontend }: Frontends): void {
     allocateYoung()
-    optimizeSmallFunctions()
-    optimizeSooner()
-    trackMoreShapes()
+    tuneCompilers()
     keepCodeThroughPauses()
     // A follower is in use even if it has no clients.
     const applied = (): number => groups.all.reduce((sum, group) => sum + group.position().appliedIndex, 0)

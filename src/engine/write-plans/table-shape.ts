@@ -30,12 +30,6 @@ export interface BoundExpression {
   readonly values: readonly Value[]
 }
 
-interface GeneratedShape extends BoundExpression {
-  readonly column: number
-  /** An update that assigns none of these columns leaves its value as it is. */
-  readonly inputs: readonly number[]
-}
-
 export interface CheckShape extends BoundExpression {
   readonly name: string
   readonly isNotValid: boolean
@@ -79,7 +73,7 @@ export interface TableShape {
   /** By column id; null: NULL. */
   readonly defaults: readonly (BoundExpression | null)[]
   /** F15: neither these nor the checks include gateway expressions. */
-  readonly generated: readonly GeneratedShape[]
+  readonly generated: readonly (BoundExpression & { readonly column: number; readonly inputs: number[] })[]
   readonly checks: readonly CheckShape[]
   /** The indexes that writes maintain. */
   readonly indexes: readonly IndexShape[]

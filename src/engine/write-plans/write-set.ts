@@ -213,28 +213,26 @@ export class WriteSet {
       meter.progress(added.length)
       const writes = { ...this.writesOf(table) }
       const { spilled } = writes
-      writes.records = writes.records.withAll(
-        added.map((pair) => pair[0]),
-        (key, held, at) => {
-          const kind = kindAt(key)
-          const old = held ?? (kind === kinds.row ? spilled?.get(key) : undefined)
-          const given = (added[at] as WrittenRecords[number])[1]
-          const record = old === undefined || kind !== kinds.row ? given : merged(old, given)
-          const freed = held === undefined ? 0 : heldBytesOf(key, held)
-          supersededBytes += freed
-          writes.heldBytes += heldBytesOf(key, record) - freed
-          if (kind === kinds.row) {
-            if (old !== undefined) countRow(writes, key, old, -1)
-            countRow(writes, key, record, 1)
-            writes.commitCost += addedCost(old, record)
-          } else if (old === undefined) writes.changedBytes += key.length
-          if (kind === kinds.change) writes.hasReplaced = true
-          // D3: a row that was inserted and deleted again.
-          if (kind === kinds.facts) writes.changedBytes += record.bytes?.length ?? 0
-          meter.progress(RECORD_TOKENS)
-          return record
-        },
-      )
+      const keys = added.map((pair) => pair[0])
+      writes.records = writes.records.withAll(keys, (key, held, at) => {
+        const kind = kindAt(key)
+        const old = held ?? (kind === kinds.row ? spilled?.get(key) : undefined)
+        const given = (added[at] as WrittenRecords[number])[1]
+        const record = old === undefined || kind !== kinds.row ? given : merged(old, given)
+        const freed = held === undefined ? 0 : heldBytesOf(key, held)
+        supersededBytes += freed
+        writes.heldBytes += heldBytesOf(key, record) - freed
+        if (kind === kinds.row) {
+          if (old !== undefined) countRow(writes, key, old, -1)
+          countRow(writes, key, record, 1)
+          writes.commitCost += addedCost(old, record)
+        } else if (old === undefined) writes.changedBytes += key.length
+        if (kind === kinds.change) writes.hasReplaced = true
+        // D3: a row that was inserted and deleted again.
+        if (kind === kinds.facts) writes.changedBytes += record.bytes?.length ?? 0
+        meter.progress(RECORD_TOKENS)
+        return record
+      })
       tables.set(table, writes)
     }
     return new WriteSet(tables, supersededBytes, this.#spilledAt)

@@ -6,8 +6,6 @@
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { type PointReadTarget, RowRead } from '../../engine/tables/read-rows.ts'
-import type { WriteSet } from '../../engine/write-plans/write-set.ts'
-import type { ByteString } from '../../lib/bytes.ts'
 import { EntryRow } from '../../sql/executor/entry-row.ts'
 import { isPointLookup, keyRanges } from '../../sql/executor/key-ranges.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
@@ -66,13 +64,12 @@ export function targetOfPath(
   if (ranges.length > 1) return null
   const prefix = keyspace.index(index.id)
   const entry = new EntryRow(table, index, prefix.length)
+  const [from, to] = [
+    prefix + range.from,
+    range.to === null ? keyspace.index(index.id + 1) : prefix + range.to,
+  ]
   return {
-    indexed: isUniqueRanges(table, path)
-      ? [prefix + range.from]
-      : {
-          from: prefix + range.from,
-          to: range.to === null ? keyspace.index(index.id + 1) : prefix + range.to,
-        },
+    indexed: isUniqueRanges(table, path) ? [from] : { from, to },
     rowKeyOf: ({ key, value }) =>
       keyspace.row(entry.read({ key, bytes: value, start: 0, end: value.length }).primaryKey),
   }
@@ -99,30 +96,19 @@ export function* pointRead(
   options: ExecuteOptions,
 ): Pauses<readonly Row[] | null> {
   const writeSet = transaction?.state.writeSet.has(table.id) ? transaction.state.writeSet : undefined
+  let isOwn = false
   if (writeSet !== undefined) {
-    if (table.kind === 'stream') return null
-    const own = Array.isArray(target) && target.length > 0 ? writtenRows(writeSet, target) : null
-    if (own !== null) return own
+    // P11: a transaction has locked its own rows and their table, so it needs no read barrier for them.
+    isOwn = Array.isArray(target) && target.length > 0 && target.every((key) => writeSet.get(key))
     // A range would pass over all rows that the transaction has deleted there.
     const { changedRows, discardedRows } = writeSet.writesOf(table.id)
-    if (changedRows + discardedRows > ROWS_MAX && 'from' in ('indexed' in target ? target.indexed : target))
-      return null
+    const isRange = 'from' in ('indexed' in target ? target.indexed : target)
+    if (table.kind === 'stream' || (isRange && changedRows + discardedRows > ROWS_MAX)) return null
   }
   const read = new RowRead(target, 'indexed' in target ? ENTRIES_MAX : ROWS_MAX, writeSet)
   const home = host.hosts.require(host.hosts.idOfTable(table, actor.owner))
-  yield* execute(home.group, read.command, options)
+  yield* execute(home.group, read.command, isOwn ? { ...options, consistency: 'stale' } : options)
   if (!isCurrent(table, tables.definitions)) throw new Restart('schema')
   if (hasOutdatedGrants(actor, host.hosts.tables.definitions)) throw new Restart('privileges')
   return read.rows
-}
-
-/** P11: a transaction has locked its own rows and their table, so it needs no read barrier for them. */
-function writtenRows(writeSet: WriteSet, keys: readonly ByteString[]): Row[] | null {
-  const rows: Row[] = []
-  for (const key of keys) {
-    const written = writeSet.get(key)
-    if (written === undefined) return null
-    if (written.bytes !== null) rows.push({ key, value: written.bytes })
-  }
-  return rows
 }

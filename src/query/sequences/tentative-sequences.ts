@@ -29,9 +29,6 @@ interface SequenceUse {
   count: number
 }
 
-const NO_USES: readonly SequenceUse[] = []
-const NOTHING_DRAWN: ReadonlyMap<number, Integer> = new Map()
-
 /** What a `draw` command has granted for one sequence. */
 export interface Reservation {
   readonly start: SequenceCounter
@@ -48,10 +45,9 @@ export function drawOf(sequence: SequenceDefinition, change: DrawChange): Sequen
 export class TentativeSequences implements SequenceAccess {
   readonly #definitions: Definitions
   readonly #startOf: (sequence: SequenceDefinition) => SequenceCounter
-  /** Both are null until it draws, which most attempts never do. */
-  #uses: Map<number, SequenceUse> | null = null
-  #drawn: Map<number, Integer> | null = null
+  readonly #uses = new Map<number, SequenceUse>()
   #calls = 0
+  readonly drawn = new Map<number, Integer>()
 
   constructor(definitions: Definitions, startOf: (sequence: SequenceDefinition) => SequenceCounter) {
     this.#definitions = definitions
@@ -65,32 +61,29 @@ export class TentativeSequences implements SequenceAccess {
     use.counter = counter
     use.count++
     const value = integerOf(counter.value)
-    this.#drawn ??= new Map()
-    noteDrawn(this.#drawn, oid, value)
+    noteDrawn(this.drawn, oid, value)
     return value
   }
 
-  get drawn(): ReadonlyMap<number, Integer> {
-    return this.#drawn ?? NOTHING_DRAWN
-  }
-
   get draws(): readonly SequenceDraw[] {
-    return this.#all.map(({ sequence, count }) => drawOf(sequence, { count }))
+    return [...this.#uses.values()].map(({ sequence, count }) => drawOf(sequence, { count }))
   }
 
   /** The same, with the counters that the attempt has assumed. */
   get predictedDraws(): readonly SequenceDraw[] {
-    return this.#all.map(({ sequence, start, count }) => drawOf(sequence, { expected: start, count }))
+    return [...this.#uses.values()].map(({ sequence, start, count }) =>
+      drawOf(sequence, { expected: start, count }),
+    )
   }
 
   /** F11: whether a read-only transaction may draw from them. */
   get areTemporary(): boolean {
-    return this.#all.every(({ sequence }) => isTemporaryObject(sequence))
+    return [...this.#uses.values()].every(({ sequence }) => isTemporaryObject(sequence))
   }
 
   /** Whether the attempt saw the granted counters, and drew no more than was granted. */
   isCoveredBy(granted: ReadonlyMap<number, Reservation>): boolean {
-    for (const { sequence, start, count } of this.#all) {
+    for (const { sequence, start, count } of this.#uses.values()) {
       const reservation = granted.get(sequence.oid)
       if (reservation === undefined || count > reservation.count || !isSameCounter(start, reservation.start))
         return false
@@ -98,12 +91,7 @@ export class TentativeSequences implements SequenceAccess {
     return true
   }
 
-  get #all(): readonly SequenceUse[] {
-    return this.#uses === null ? NO_USES : [...this.#uses.values()]
-  }
-
   #use(oid: number): SequenceUse {
-    this.#uses ??= new Map()
     let use = this.#uses.get(oid)
     if (++this.#calls > USES_MAX || (use === undefined && this.#uses.size === SEQUENCES_MAX))
       throw new SqlFailure('TOO_MANY_DRAWS', [`${SEQUENCES_MAX}`, `${USES_MAX}`])

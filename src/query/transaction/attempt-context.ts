@@ -11,23 +11,11 @@ import { statementMicrosOf } from '../gateway-times.ts'
 import type { TentativeSequences } from '../sequences/tentative-sequences.ts'
 
 /** Each attempt of a run gets the same generated values, because keys that it has locked may consist of them. */
-export class GeneratedValues {
+export interface GeneratedValues {
   readonly nowMicros: number
-  readonly ids: Integer[] = []
-  readonly uniqueBytes: Buffer[] = []
-  readonly ticks: number[] = []
-  readonly #call: TransactionCall
-  #clock: GatewayContext | null = null
-
-  constructor(call: TransactionCall, nowMicros: number | undefined) {
-    this.#call = call
-    this.nowMicros = nowMicros ?? this.clock.nowMicros
-  }
-
-  get clock(): GatewayContext {
-    this.#clock ??= new GatewayContext(this.#call.transaction.host, this.#call)
-    return this.#clock
-  }
+  readonly ids: Integer[]
+  readonly uniqueBytes: Buffer[]
+  readonly ticks: number[]
 }
 
 export class AttemptContext implements StatementContext {
@@ -67,7 +55,8 @@ export class AttemptContext implements StatementContext {
   }
 
   takeClockMicros(): number {
-    return replayed(this.#generated.ticks, this.#ticks++, () => this.#generated.clock.takeClockMicros())
+    const take = (): number => new GatewayContext(this.#call.transaction.host, this.#call).takeClockMicros()
+    return replayed(this.#generated.ticks, this.#ticks++, take)
   }
 
   snowflakeId(): Integer {

@@ -25,6 +25,7 @@ import { encodeObject } from '../../sql/schema/object-codec.ts'
 import { afterDraw, noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import type { TransactionCall } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
 import { refuseRestart } from '../runtime/attempt-loop.ts'
@@ -42,7 +43,7 @@ import { pendingDrawsOf } from '../sequences/pending-draws.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { execute, lock, takeTransactionId, unlessBusy } from '../waits.ts'
-import { AttemptContext, GeneratedValues } from './attempt-context.ts'
+import { AttemptContext, type GeneratedValues } from './attempt-context.ts'
 import { NeededLocks } from './needed-locks.ts'
 import type { TransactionState } from './state/transaction.ts'
 
@@ -125,7 +126,8 @@ export class LocalRun<T> {
     this.#options = options
     this.#holder = holderOf(host, call.session)
     this.#commandBefore = this.#holder.lastCommand
-    this.#generated = new GeneratedValues(call, options.nowMicros)
+    const { nowMicros = new GatewayContext(host, call).nowMicros } = options
+    this.#generated = { nowMicros, ids: [], uniqueBytes: [], ticks: [] }
     this.#isFresh =
       options.isFresh || (call.control.statement.outer?.isFresh === true && host === host.hosts.meta)
   }

@@ -11,8 +11,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { InMemoryRows } from '../../sql/executor/operators/row-source.ts'
-import { compile } from '../../sql/expression/compile.ts'
-import type { EvalFrame, Evaluate, StatementContext } from '../../sql/expression/expression.ts'
+import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { evaluateHoisted } from '../../sql/expression-binder/hoist.ts'
 import { type AccessPath, chooseAccessPath, isNarrowed } from '../../sql/planner/access-path.ts'
@@ -62,7 +61,6 @@ interface KeySearch {
   /** It has the values of the plan. */
   readonly frame: EvalFrame
   readonly limit: RowLimitName | 'read'
-  readonly mayBeStale: boolean
   readonly keys: Set<ByteString>
   /** The state in which `keys` match; null before the scan. */
   found: SearchSnapshot | null
@@ -75,27 +73,13 @@ export function keyFinder(
   access: TargetAccess,
   frame: EvalFrame,
   limit: KeySearch['limit'],
-  mayBeStale = true,
 ): InputFinder {
-  const search: KeySearch = {
-    deps,
-    call,
-    access,
-    frame,
-    limit,
-    mayBeStale,
-    keys: new Set(),
-    found: null,
-    rounds: 0,
-  }
+  const search: KeySearch = { deps, call, access, frame, limit, keys: new Set(), found: null, rounds: 0 }
   return () => (search.found === null ? lookUp(search) : findKeys(search))
 }
 
 /** A point read has a bounded cost, so one path serves the executions of a plan until it has too many rows. */
-const lookupOf = cached((_access: TargetAccess): { path: AccessPath | null; skipped: number } => ({
-  path: null,
-  skipped: 0,
-}))
+const lookupOf = cached((_access: TargetAccess) => ({ path: null as AccessPath | null, skipped: 0 }))
 
 /** Unlike in searchPath(), the values affect only the estimates, so the path is right for any others. */
 function lookupPath({ deps, call, access: { table, condition }, frame }: KeySearch): AccessPath | null {
@@ -126,9 +110,9 @@ function* lookUp(search: KeySearch): Pauses<FoundInputs> {
   const target = targetOfPath(table, lookup.path, call.actor.owner, frame)
   const options = deps.reads.optionsOf(call, [table])
   const isUnique = target !== null && 'indexed' in target && !('from' in target.indexed)
-  const mayBeStale = search.mayBeStale && !call.hints.hasFoundStaleRow
+  const mayBeStale = isUnique && !call.hints.needsFreshSearch && options.consistency !== 'stale'
   // A stale state serves only to find a row. That there is none, or an error, needs a barrier.
-  for (let isStale = isUnique && mayBeStale && options.consistency !== 'stale'; ; isStale = false) {
+  for (let isStale = mayBeStale; ; isStale = false) {
     const rows =
       target &&
       (yield* pointRead(table, target, call, isStale ? { ...options, consistency: 'stale' } : options))
@@ -138,8 +122,10 @@ function* lookUp(search: KeySearch): Pauses<FoundInputs> {
     }
     const found = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
     const keys: ByteString[] = []
+    const matches = matcherOf(search)
+    const filter = new InMemoryRows(rows, (row) => matches(row) && keys.push(keySuffix(row.key)))
     try {
-      if (rows.length > 0) yield* deps.reads.runAtOnce(call, () => matching(search, rows, keys))
+      if (rows.length > 0) yield* deps.reads.runAtOnce(call, () => metered(filter, frame.context))
     } catch (thrown) {
       if (!isStale) throw thrown
     }
@@ -148,20 +134,15 @@ function* lookUp(search: KeySearch): Pauses<FoundInputs> {
   }
 }
 
-/** Adds the keys of the rows that match. */
-function matching(
-  { access: { table, condition }, frame }: KeySearch,
-  rows: readonly Row[],
-  keys: ByteString[],
-): QueryExecution {
+/** Tells whether the stored row matches. */
+function matcherOf({ access: { table, condition }, frame }: KeySearch): (stored: Row) => boolean {
   const filters = condition === null ? [] : filtersOf(condition)
   const row = new StoredRow(frame.context.meter)
-  const visit = ({ key, value }: Row): void => {
+  return ({ key, value }) => {
     frame.context.beginRow?.()
     row.set(table, key, value)
-    if (filters.every(({ holds }) => holds(row, frame) === true)) keys.push(keySuffix(key))
+    return filters.every(({ holds }) => holds(row, frame) === true)
   }
-  return metered(new InMemoryRows(rows, visit), frame.context)
 }
 
 function* findKeys(search: KeySearch): Pauses<FoundInputs> {
@@ -223,12 +204,11 @@ function* scan({
 /** One round: brings the keys up to date with the changes after `seq`, and counts those. */
 function* readChanges(search: KeySearch, seq: number): Pauses<{ found: SearchSnapshot; count: number }> {
   const { deps, call, access, frame, keys } = search
-  const { table, condition } = access
+  const { table } = access
   const { context } = frame
   const { tables } = deps.host.group.state
   const keyspace = TableKeyspace.visibleTo(call.actor.owner, table)
-  const matches: Evaluate = condition === null ? () => true : compile(condition)
-  const row = new StoredRow(context.meter)
+  const matches = matcherOf(search)
   let found = { seq, changes: 0 }
   let changed: ReturnType<typeof readChange>[] = []
   let matching: ByteString[] = []
@@ -236,9 +216,8 @@ function* readChanges(search: KeySearch, seq: number): Pauses<{ found: SearchSna
     if (changed.push(readChange(value)) <= limits.sqlFollowedChanges) return true
     throw new SqlFailure('SEARCH_OVERTAKEN', [table.name])
   }
-  const visitRow: VisitBorrowedRow = ({ key, value }) => {
-    context.beginRow?.()
-    if (matches(row.set(table, key, value), frame) === true) matching.push(keySuffix(key))
+  const visitRow: VisitBorrowedRow = (row) => {
+    if (matches(row)) matching.push(keySuffix(row.key))
     return true
   }
   yield* deps.reads.pinned(call, table, (pinned, ready) => {

@@ -9,7 +9,6 @@ import { runStatement } from '../../engine/write-plans/run.ts'
 import type { StatementEffect } from '../../engine/write-plans/table-rows.ts'
 import { limits } from '../../protocol/limits.ts'
 import { isPauses, type Pauses } from '../../sql/expression/pauses.ts'
-import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { extentOf } from '../../sql/types/value.ts'
 import { tooExpensive, tooManyRows } from '../../sql/write-format/row-limit.ts'
@@ -59,10 +58,7 @@ export function* runWritePlanLocally(
     )
       return null
     const evaluate = (): StatementEffect =>
-      runStatement(planTables(context, call), plan, local, {
-        values: inputs.values,
-        context: statement,
-      })
+      runStatement(planTables(context, call), plan, local, { values: inputs.values, context: statement })
     const isSplittable = count > 1 || plan.kind !== 'insert' || plan.source !== null
     const effect = isSplittable ? withinRunCost(context.meter, count, evaluate) : evaluate()
     noteCost([{ template, inputs }], context.meter.cost)
@@ -73,12 +69,8 @@ export function* runWritePlanLocally(
   }
   const keptBytes = count > rowsPerRun() ? keptBatchBytes() : 0
   const heldBytes = sizeOfInputs(inputs) + keptBytes
-  const effect = yield* runLocally(call, work, {
-    isFresh,
-    keptBytes: keptBytes || KEPT_BYTES,
-    heldBytes,
-    nowMicros,
-  })
+  const options = { isFresh, keptBytes: keptBytes || KEPT_BYTES, heldBytes, nowMicros }
+  const effect = yield* runLocally(call, work, options)
   hints.checksSchema = false
   // Unlike a changed table, outdated rules do not fail a snapshot's transaction, because operators can go on.
   if (effect === null) {
@@ -89,10 +81,6 @@ export function* runWritePlanLocally(
   if (mayHaveLostRow && plan.kind !== 'insert' && hasKeyChanges(call, plan.target.table, found.seq))
     throw new Restart('keys')
   return effect
-}
-
-function isLockedByOther({ transaction, session }: TransactionCall, table: TableDefinition): boolean {
-  return holderOf(transaction.host, session).isBlocked(tableLock(table, 'shared'))
 }
 
 function hasStatementTriggers({ tables }: PrivateContext, { table }: CompiledTarget): boolean {
@@ -115,18 +103,21 @@ export function* runLocalWrite(
   const { call, planned, context } = write
   const { host } = write.deps
   const { control, session } = call
-  const { afterEvent } = planned.plan
+  const { afterEvent, access, table } = planned.plan
   const { step, answer } = writePart(write)
   holdValues(write)
   const { nowMs } = context
   const lastCommand = session.holder?.lastCommand ?? 0
   const { template, values, inputs } = step
+  // An upsert that writes nothing does not tell whether its source row still matches.
+  call.hints.needsFreshSearch ||= template.kind === 'insert' && template.conflict !== null
   let effect: StatementEffect
   try {
     const { rows, keys, found, isStale = false } = isFinder(inputs) ? yield* inputs() : inputs
-    if (found !== null && planned.plan.access !== null && isLockedByOther(call, planned.plan.table)) {
+    const holder = holderOf(host, session)
+    if (found !== null && access !== null && holder.isBlocked(tableLock(table, 'shared'))) {
       // As in PostgreSQL, the search must see what the holder of the table has done.
-      yield* lock(holderOf(host, session), call, [tableLock(planned.plan.table, 'shared')])
+      yield* lock(holder, call, [tableLock(table, 'shared')])
       throw new Restart('keys')
     }
     const plan = { template, inputs: { values, rows, keys, found } }
@@ -144,7 +135,7 @@ export function* runLocalWrite(
     effect = yield* runWritePlanLocally(call, plan, isFinder(inputs) && !isStale, nowMs * 1000)
     if (isStale && effect.returned.length === 0) {
       // Another row may have had the unique value all along. Keeping this one's lock could cause a deadlock.
-      call.hints.hasFoundStaleRow = true
+      call.hints.needsFreshSearch = true
       throw new Restart('stale row')
     }
   } catch (thrown) {

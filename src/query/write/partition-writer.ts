@@ -5,7 +5,6 @@
 
 import { type LockRequest, rowLock, tableLock } from '../../engine/locks/lock-request.ts'
 import type { TableRows } from '../../engine/write-plans/table-rows.ts'
-import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { schemaOf, valueText } from '../../engine/write-plans/violations.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -279,7 +278,7 @@ export class PartitionWriter {
     const { columns } = must(table.partitioning, 'partition key')
     const map = partitionMapOf(this.#definitions, table)
     const due = dueExpressions({ table, event: 'insert', assigned: [] })
-    const completer = due.size === 0 ? null : new RowCompleter(this.#call, waiter, table, due)
+    const completer = new RowCompleter(this.#call, waiter, table, due)
     const rows: NewRowValues[] = []
     const tables: TableDefinition[] = []
     this.#writer.current = given
@@ -299,13 +298,10 @@ export class PartitionWriter {
       if (!waiter.slice.shouldContinue()) yield 'again'
       const row = given[i] as NewRowValues
       this.#writer.current = [row]
-      const after = must(proposed?.after, 'proposed row')
-      const isDefault = (id: number): boolean =>
-        (row.cells.find(({ column }) => column === id)?.index ?? null) === null
-      const values =
-        completer === null
-          ? shapeOf(table).defaults.map((_default, id) => after.at(id))
-          : yield* completer.withDefaults(after, isDefault)
+      const values = yield* completer.withDefaults(
+        must(proposed?.after, 'proposed row'),
+        (id) => (row.cells.find(({ column }) => column === id)?.index ?? null) === null,
+      )
       const key = columns.map((id) => values[id] as Value)
       tables.push(map.route(key) ?? refuseKey(table, key))
       rows.push({ ...row, values: due.size === 0 ? values : store.held(values) })

@@ -203,9 +203,7 @@ function inputsOf(
   // P17: with one snapshot, a row that is named by its key may still be invisible.
   if (access.keys !== null && call.transaction?.snapshot == null)
     return { rows, keys: keysOf(access, frame), found: null }
-  // An upsert that writes nothing does not tell whether its source row still matches.
-  const isUpsert = plan.template.kind === 'insert' && plan.template.conflict !== null
-  return keyFinder(deps, call, access, frame, rowLimit, !isUpsert)
+  return keyFinder(deps, call, access, frame, rowLimit)
 }
 
 // SELECT inside a transaction. Its rows are read and filtered at apply, so that it sees the effects of the earlier

@@ -7,21 +7,12 @@ import { TABLE_OID_COLUMN } from './table-columns.ts'
 /** Gives the id in a partition for that of a column in its parent. */
 export type ColumnMapping = (id: number) => number
 
-const mappings = new WeakMap<
-  TableDefinition,
-  { readonly parent: TableDefinition; readonly idOf: ColumnMapping }
->()
-
 export function columnMapping(parent: TableDefinition, partition: TableDefinition): ColumnMapping {
-  const known = mappings.get(partition)
-  if (known?.parent === parent) return known.idOf
   const byName = new Map(liveColumns(partition).map(({ id, name }) => [name, id]))
   const ids: number[] = []
   for (const { id, name } of liveColumns(parent)) ids[id] = byName.get(name) ?? 0
   // System columns have the same ids in all tables.
-  const idOf: ColumnMapping = (id) => (id >= SEQ_COLUMN ? id : (ids[id] ?? 0))
-  mappings.set(partition, { parent, idOf })
-  return idOf
+  return (id) => (id >= SEQ_COLUMN ? id : (ids[id] ?? 0))
 }
 
 /** A row of a partition, read by the column ids of the parent. */

@@ -9,12 +9,7 @@ import type { ExecuteOptions, Principal } from '../../../api/execute.ts'
 import { clusterError, type StatementError } from '../../../api/sql.ts'
 import { PROVISIONAL_SEQ } from '../../../engine/layers/layer-format.ts'
 import type { PrivateState } from '../../../engine/write-plans/private-context.ts'
-import {
-  type TableWrites,
-  WriteSet,
-  type WrittenEntries,
-  type WrittenRecords,
-} from '../../../engine/write-plans/write-set.ts'
+import { WriteSet, type WrittenEntries, type WrittenRecords } from '../../../engine/write-plans/write-set.ts'
 import type { CostMeter } from '../../../protocol/cost-meter.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { type RelationUse, reachesTable } from '../../../sql/binder/uses.ts'
@@ -392,11 +387,11 @@ export class Transaction implements ReadingTransaction {
     }
     try {
       const { unbuilt, rewrites } = this.#state
+      const rows = rewrites.size === 0 ? [] : records.filter(([key]) => kindAt(key) === kinds.row)
       this.update({
         writeSet,
         unbuilt: withUnbuilt(unbuilt, writeSet, definitions),
-        rewrites:
-          rewrites.size === 0 ? rewrites : withWrittenRows(rewrites, definitions, tablesWithRows(records)),
+        rewrites: withWrittenRows(rewrites, definitions, new Set(rows.map(([key]) => tableAt(key)))),
       })
       this.#showProgress()
     } catch (error) {
@@ -448,10 +443,8 @@ export class Transaction implements ReadingTransaction {
     const { writeSet } = this.#state
     if (!this.mayUseLayer) return excessOf(writeSet.publicWrites)
     // A large transaction asks after every statement, so it must not create an error only to discard it.
-    const streams: TableWrites[] = []
-    for (const id of writeSet.tableIds)
-      if (this.schema.newest.tableById(id)?.kind === 'stream') streams.push(writeSet.writesOf(id))
-    return streams.length === 0 ? null : excessOf(streams)
+    const streams = [...writeSet.tableIds].filter((id) => this.schema.newest.tableById(id)?.kind === 'stream')
+    return streams.length === 0 ? null : excessOf(streams.map((id) => writeSet.writesOf(id)))
   }
 
   /** Gives up the snapshot, and returns what the commit must send. Only end() or rollBack() may follow. */
@@ -508,10 +501,6 @@ export class Transaction implements ReadingTransaction {
       (this.#snapshot?.reads?.heldBytes ?? 0)
     )
   }
-}
-
-function tablesWithRows(records: WrittenRecords): ReadonlySet<number> {
-  return new Set(records.filter(([key]) => kindAt(key) === kinds.row).map(([key]) => tableAt(key)))
 }
 
 export interface CommitContent {

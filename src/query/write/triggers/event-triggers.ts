@@ -82,25 +82,9 @@ export interface EventTriggers extends Omit<TableTriggers, 'bound'>, Pick<Trigge
 const OPERATIONS = { insert: 'INSERT', update: 'UPDATE', delete: 'DELETE', truncate: 'TRUNCATE' } as const
 
 const cache = new WeakMap<Definitions, WeakMap<TableDefinition, TableTriggers>>()
-/** A cached plan has the same event at each execution. */
-const lastEvents = new WeakMap<
-  TableEvent,
-  Pick<TransactionCall, 'definitions' | 'environment'> & { readonly event: EventTriggers }
->()
 
 /** The settings of the session do not skip a trigger whose event `isQueued` already. Throws SqlFailure. */
 export function eventTriggers(call: TransactionCall, change: TableEvent, isQueued = false): EventTriggers {
-  const definitions = call.transaction.schema.newest
-  const { environment, session } = call
-  const isUsual = !isQueued && !session.isReplica && !session.skipsInsertTriggers
-  const last = isUsual ? lastEvents.get(change) : undefined
-  if (last?.definitions === definitions && isSameEnvironment(last.environment, environment)) return last.event
-  const event = selectTriggers(call, change, isQueued)
-  if (isUsual) lastEvents.set(change, { definitions, environment, event })
-  return event
-}
-
-function selectTriggers(call: TransactionCall, change: TableEvent, isQueued: boolean): EventTriggers {
   const definitions = call.transaction.schema.newest
   const { environment } = call
   const known = tableTriggers(definitions, change.table)
