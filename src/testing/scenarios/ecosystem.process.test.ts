@@ -53,7 +53,7 @@ describe('keyv with @keyv/redis', () => {
     ])
     assert.deepEqual(await users.getMany(['a', 'b', 'c']), [1, 2, undefined])
     const found: string[] = []
-    for await (const [key] of users.iterator?.({}) ?? []) found.push(String(key))
+    for await (const [key] of users.iterator()) found.push(String(key))
     assert.deepEqual(found.sort(), ['a', 'b', 'foo'])
     await users.clear()
     assert.equal(await users.get('foo'), undefined)
@@ -62,7 +62,7 @@ describe('keyv with @keyv/redis', () => {
   })
 
   test('createKeyv, a client of its own, and every option that its documentation names', async (t) => {
-    const options = { namespace: 'test', keyPrefixSeparator: '->', clearBatchSize: 2, useUnlink: true }
+    const options = { namespace: 'test', namespaceSeparator: '->', clearBatchSize: 2, useUnlink: true }
     const client = createClient({ url: url(5) }) as RedisClientConnectionType
     const [created, given] = [createKeyv(url(5), options), new Keyv(new KeyvRedis(client))]
     await created.setMany(Array.from({ length: 7 }, (_, i) => ({ key: `k${i}`, value: i })))
@@ -72,8 +72,8 @@ describe('keyv with @keyv/redis', () => {
     t.after(() => Promise.all([created, given].map((one) => one.disconnect())))
     assert.equal(await raw.exists('test->k0', 'test->k6'), 2)
     assert.deepEqual(await created.hasMany(['k0', 'none']), [true, false])
-    assert.equal(await created.deleteMany(['k0', 'k1']), true)
-    assert.equal((await created.getRaw('k2'))?.value, 2)
+    assert.deepEqual(await created.deleteMany(['k0', 'k1']), [true, true])
+    assert.partialDeepStrictEqual(await created.getRaw('k2'), { value: 2 })
     await created.clear()
     assert.deepEqual(await raw.keys('test->*'), [])
     assert.equal(await given.get('stands apart'), 1)
@@ -123,7 +123,7 @@ describe('cache-manager', () => {
     await memory.clear()
     assert.equal(await cache.get('key-1'), 'value 1')
     const found: unknown[] = []
-    for await (const entry of cache.stores[1]?.iterator?.({}) ?? []) found.push(entry)
+    for await (const entry of cache.stores[1]?.iterator() ?? []) found.push(entry)
     assert.deepEqual(found.sort(), [
       ['key-1', 'value 1'],
       ['key-2', 'value 2'],
