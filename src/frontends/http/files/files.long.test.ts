@@ -17,6 +17,7 @@ import {
 } from '../../../testing/clients/multipart-form.ts'
 import { eventually, type FrontendFixture, fixtureFor } from '../../../testing/frontends/frontend-fixture.ts'
 import type { FrontendConfig } from '../../settings/config.ts'
+import { contentHeadersOf } from './content-headers.ts'
 
 type Headers = Record<string, string>
 
@@ -289,7 +290,6 @@ test('R18: no name breaks a header, and no type lets the content run', async (t)
     'text/css',
     'text/xml',
     'video/x+xml',
-    'image/png,text/html',
   ]) {
     const ref = await node.upload([INSERT, ['file:a', '<script>', name, type]])
     assert.equal(ref.name, 'a"\r\nSet-Cookie: x=1;é.html')
@@ -305,6 +305,19 @@ test('R18: no name breaks a header, and no type lets the content run', async (t)
     )
     await node.fixture.sql('DELETE FROM app.docs')
   }
+})
+
+test('R18: a list of types, of which a browser would take the last, is never sent', async (t) => {
+  const node = await FilesNode.open(t)
+  const mime = 'image/png,text/html'
+  // A part of a form without a valid type is plain text (RFC 7578, 4.4).
+  const { headers } = await node.get(await node.upload([INSERT, ['file:a', '<script>', 'a.html', mime]]))
+  assert.deepEqual([headers['content-type'], headers['x-content-type-options']], ['text/plain', 'nosniff'])
+  assert.match(headers['content-security-policy'] ?? '', /^sandbox;/)
+  // A stored file may have such a type.
+  const stored = contentHeadersOf({ name: 'a.html', mime })
+  assert.equal(stored['content-type'], 'application/octet-stream')
+  assert.equal(stored['content-disposition'], 'attachment; filename="a.html"')
 })
 
 test("one user never reaches another's files", async (t) => {
