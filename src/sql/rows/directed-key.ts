@@ -3,13 +3,14 @@
  * after the marker if it descends, and with the marker 00 for a NULL that comes first.
  */
 
-import type { ByteString } from '../../lib/bytes.ts'
+import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
+import { type RecordBatch, writtenBytes } from '../../lib/record-batch.ts'
 import type { IndexDefinition, IndexKeyDefinition } from '../schema/definition.ts'
 import { isCompanion } from '../schema/index-keys.ts'
 import { collatedType, converterOf } from '../types/collated-parts.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
-import { checkKeySize, decodeIndexColumns, encodeNullableColumns } from './key-codec.ts'
+import { checkKeySize, decodeIndexColumns, writeNullable } from './key-codec.ts'
 
 /** D19: the columns of a companion's entries are cut at this length. */
 export const COMPANION_KEY_BYTES = 512
@@ -21,21 +22,36 @@ export function encodeDirected(
   keys: readonly IndexKeyDefinition[] | undefined,
   values: readonly Value[],
 ): ByteString {
-  if (keys === undefined) return encodeNullableColumns(types.slice(0, values.length), values)
-  let bytes = ''
-  for (const [at, value] of values.entries()) {
-    const isFirst = value === null && keys[at]?.isNullsFirst === true
-    bytes += isFirst
-      ? NULL_FIRST
-      : directed(encodeColumn(types[at] as SqlType, keys[at]?.order, value), keys[at])
-  }
-  return bytes
+  return writtenBytes((out) => writeDirected(out, types, keys, values), null, null)
 }
 
-/** The bounds of a range in a collated key are collated already. */
-function encodeColumn(type: SqlType, order: string | undefined, value: Value): ByteString {
-  if (order === undefined) return encodeNullableColumns([type], [value])
-  return encodeNullableColumns([collatedType(type, order)], [converterOf(type, order)(value)])
+function writeDirected(
+  out: RecordBatch,
+  types: readonly SqlType[],
+  keys: readonly IndexKeyDefinition[] | undefined,
+  values: readonly Value[],
+): void {
+  const count = Math.min(types.length, values.length)
+  for (let at = 0; at < count; at++) {
+    const key = keys?.[at]
+    if (key === undefined) writeNullable(out, types[at] as SqlType, values[at] as Value)
+    else writeColumn(out, types[at] as SqlType, key, values[at] as Value)
+  }
+}
+
+function writeColumn(out: RecordBatch, type: SqlType, key: IndexKeyDefinition, value: Value): void {
+  const { order } = key
+  const start = out.size
+  if (value === null && key.isNullsFirst === true) out.byteString(NULL_FIRST)
+  // The bounds of a range in a collated key are collated already.
+  else if (order === undefined) writeNullable(out, type, value)
+  else writeNullable(out, collatedType(type, order), converterOf(type, order)(value))
+  if (key.isDescending === true) invertColumn(out.bytes, start, out.size)
+}
+
+/** The marker at `start` stays. */
+function invertColumn(bytes: Buffer, start: number, end: number): void {
+  for (let at = start + 1; at < end; at++) bytes[at] = ~(bytes[at] as number)
 }
 
 /** The columns of an entry. Throws SqlFailure if they are too long, except that those of a companion are cut. */
@@ -44,8 +60,20 @@ export function encodeEntryColumns(
   index: IndexDefinition,
   values: readonly Value[],
 ): ByteString {
-  const bytes = encodeDirected(types, index.keys, values)
-  return isCompanion(index) ? bytes.slice(0, COMPANION_KEY_BYTES) : checkKeySize(bytes)
+  return writtenBytes((out) => writeEntryColumns(out, types, index, values), null, null)
+}
+
+/** Appends the bytes of encodeEntryColumns(). If it throws, the caller must cancel the record. */
+export function writeEntryColumns(
+  out: RecordBatch,
+  types: readonly SqlType[],
+  index: IndexDefinition,
+  values: readonly Value[],
+): void {
+  const start = out.size
+  writeDirected(out, types, index.keys, values)
+  if (isCompanion(index)) out.size = Math.min(out.size, start + COMPANION_KEY_BYTES)
+  else checkKeySize(out.size - start)
 }
 
 /** Whether any of the columns at the start of `bytes` is NULL. */
@@ -66,6 +94,7 @@ export function hasNullColumn(
 /** `bytes` are one column, or its beginning, with the marker. */
 export function directed(bytes: ByteString, key: IndexKeyDefinition | undefined): ByteString {
   if (key?.isDescending !== true) return bytes
-  const inverted = Buffer.from(bytes, 'latin1').map((byte, at) => (at === 0 ? byte : 0xff - byte))
-  return (inverted as Buffer).toString('latin1')
+  const inverted = fromByteString(bytes)
+  invertColumn(inverted, 0, inverted.length)
+  return toByteString(inverted)
 }

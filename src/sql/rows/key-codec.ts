@@ -23,6 +23,7 @@
 import { assert, must } from '../../lib/assert.ts'
 import { bigEndian32, readBigEndian32 } from '../../lib/big-endian.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
+import { type RecordBatch, writtenBytes } from '../../lib/record-batch.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { type ArrayShape, shapeOfList, withShape } from '../types/array-shape.ts'
@@ -35,9 +36,9 @@ import { infiniteInterval } from '../types/non-finite.ts'
 import {
   decodeInteger,
   decodeNumeric,
-  encodeInteger,
   encodeNumeric,
   numericKeyEnd,
+  writeInteger,
 } from '../types/number-keys.ts'
 import { magnitude } from '../types/numeric.ts'
 import type { ObjectValue } from '../types/object-value.ts'
@@ -53,20 +54,27 @@ const SIGN = 0x8000_0000
 
 /** Encodes the primary key of a row. No value may be NULL. */
 export function encodeKey(types: readonly SqlType[], values: readonly Value[]): ByteString {
-  return checkKeySize(encodeUncheckedKey(types, values))
+  return withinKeySize(encodeUncheckedKey(types, values))
 }
 
 /** For a lookup, which finds nothing if the key is too long. */
 export function encodeUncheckedKey(types: readonly SqlType[], values: readonly Value[]): ByteString {
+  return writtenBytes(writeKey, types, values)
+}
+
+/** Appends the bytes of encodeUncheckedKey(). */
+export function writeKey(out: RecordBatch, types: readonly SqlType[], values: readonly Value[]): void {
   const last = types.length - 1
-  let key = ''
-  for (let i = 0; i <= last; i++) key += encodePart(types[i] as SqlType, values[i] as Value, i === last)
-  return key
+  for (let i = 0; i <= last; i++) writePart(out, types[i] as SqlType, values[i] as Value, i === last)
 }
 
 /** The prefix of the keys whose leading columns are `values`. The key must have more columns. */
 export function encodeKeyPrefix(types: readonly SqlType[], values: readonly Value[]): ByteString {
-  return values.map((value, i) => encodePart(types[i] as SqlType, value, false)).join('')
+  return writtenBytes(writeKeyPrefix, types, values)
+}
+
+function writeKeyPrefix(out: RecordBatch, types: readonly SqlType[], values: readonly Value[]): void {
+  for (let i = 0; i < values.length; i++) writePart(out, types[i] as SqlType, values[i] as Value, false)
 }
 
 export function decodeKey(types: readonly SqlType[], key: ByteString): Value[] {
@@ -76,17 +84,22 @@ export function decodeKey(types: readonly SqlType[], key: ByteString): Value[] {
 
 /** Encodes the columns of an index entry. */
 export function encodeIndexColumns(types: readonly SqlType[], values: readonly Value[]): ByteString {
-  return checkKeySize(encodeNullableColumns(types, values))
+  return withinKeySize(encodeNullableColumns(types, values))
 }
 
 /** Encodes values without a size limit. The bytes preserve equality and order, with NULLs last. */
 export function encodeNullableColumns(types: readonly SqlType[], values: readonly Value[]): ByteString {
-  let bytes = ''
-  for (let i = 0; i < types.length; i++) {
-    const value = values[i] as Value
-    bytes += value === null ? NULL : VALUE + encodePart(types[i] as SqlType, value, false)
-  }
-  return bytes
+  return writtenBytes(writeNullableColumns, types, values)
+}
+
+function writeNullableColumns(out: RecordBatch, types: readonly SqlType[], values: readonly Value[]): void {
+  for (let i = 0; i < types.length; i++) writeNullable(out, types[i] as SqlType, values[i] as Value)
+}
+
+/** Appends one column of an index entry. */
+export function writeNullable(out: RecordBatch, type: SqlType, value: Value): void {
+  out.u8((value === null ? NULL : VALUE).charCodeAt(0))
+  if (value !== null) writePart(out, type, value, false)
 }
 
 /** Decodes the columns of an index entry. `end` is where the row's primary key starts. */
@@ -100,9 +113,15 @@ export function decodeIndexColumns(
   return { values, end: reader.at }
 }
 
-export function checkKeySize(key: ByteString): ByteString {
-  if (key.length <= limits.sqlKeyBytes) return key
-  throw new SqlFailure('KEY_TOO_LONG', [String(key.length), String(limits.sqlKeyBytes)])
+/** Throws SqlFailure if a key of this length is too long. */
+export function checkKeySize(length: number): void {
+  if (length > limits.sqlKeyBytes)
+    throw new SqlFailure('KEY_TOO_LONG', [String(length), String(limits.sqlKeyBytes)])
+}
+
+function withinKeySize(key: ByteString): ByteString {
+  checkKeySize(key.length)
+  return key
 }
 
 type DecimalType = Extract<SqlType, { kind: 'decimal' }>
@@ -113,40 +132,66 @@ function encodingOf({ kind }: SqlType): KeyEncoding {
   return kind === 'text' ? kind : descriptors[kind].key
 }
 
-function encodePart(type: SqlType, value: Value, isLast: boolean): ByteString {
-  switch (encodingOf(type)) {
+function writePart(out: RecordBatch, type: SqlType, value: Value, isLast: boolean): void {
+  const encoding = encodingOf(type)
+  if (encoding === 'integer') writeInteger(out, value as Integer)
+  else if (encoding === 'text') writeText(out, value as string, isLast)
+  else writeOtherPart(out, type, encoding, value, isLast)
+}
+
+function writeText(out: RecordBatch, text: string, isLast: boolean): void {
+  if (isLast || !text.includes('\0')) out.text(text)
+  else out.byteString(escaped(encodeText(text)))
+  if (!isLast) out.byteString(END)
+}
+
+function writeOtherPart(
+  out: RecordBatch,
+  type: SqlType,
+  encoding: KeyEncoding,
+  value: Value,
+  isLast: boolean,
+): void {
+  switch (encoding) {
     case 'boolean':
-      return value === true ? '\x01' : '\0'
-    case 'integer':
-      return encodeInteger(value as Integer)
+      out.u8(value === true ? 1 : 0)
+      break
     case 'double':
-      return encodeDouble(value as number)
+      writeDouble(out, value as number)
+      break
     case 'decimal':
-      return encodeWide(rescale(value as Decimal, (type as DecimalType).scale).units)
+      writeWide(out, rescale(value as Decimal, (type as DecimalType).scale).units)
+      break
     case 'interval':
-      return encodeWide(intervalMicros(value as Interval))
+      writeWide(out, intervalMicros(value as Interval))
+      break
     case 'uuid':
-      return uuidToKey(value as string)
+      out.byteString(uuidToKey(value as string))
+      break
     case 'numeric':
-      return encodeNumeric(value as Decimal)
+      out.byteString(encodeNumeric(value as Decimal))
+      break
     case 'object':
-      return terminated((value as ObjectValue).key, isLast)
-    case 'list': {
-      const items = value as readonly Value[]
-      const shape = shapeOfList(items)
-      const types = items.map((_item, at) => itemType(type as ArrayType | RowType, at))
-      return (
-        encodeNullableColumns(types, items) +
-        (shape === undefined ? LIST_END : encodeShape(shape, type as ArrayType))
-      )
-    }
+      writeTerminated(out, (value as ObjectValue).key, isLast)
+      break
+    case 'list':
+      writeList(out, type as ArrayType | RowType, value as readonly Value[])
+      break
     case 'bytes':
-      return terminated(toByteString(value as Buffer), isLast)
+      writeTerminated(out, toByteString(value as Buffer), isLast)
+      break
     case 'embedding':
-      return terminated(Array.from(value as Float32Array, encodeSingle).join(''), isLast)
+      writeTerminated(out, Array.from(value as Float32Array, encodeSingle).join(''), isLast)
+      break
     default:
-      return terminated(encodeText(value as string), isLast)
+      writeText(out, value as string, isLast)
   }
+}
+
+function writeList(out: RecordBatch, type: ArrayType | RowType, items: readonly Value[]): void {
+  const shape = shapeOfList(items)
+  for (let at = 0; at < items.length; at++) writeNullable(out, itemType(type, at), items[at] as Value)
+  out.byteString(shape === undefined ? LIST_END : encodeShape(shape, type as ArrayType))
 }
 
 /** The prefix, after the preceding columns, of the keys of all strings that start with `text`. */
@@ -163,8 +208,9 @@ function escaped(bytes: ByteString): ByteString {
   return bytes.includes('\0') ? bytes.split('\0').join('\0\xff') : bytes
 }
 
-function terminated(bytes: ByteString, isLast: boolean): ByteString {
-  return isLast ? bytes : escaped(bytes) + END
+function writeTerminated(out: RecordBatch, bytes: ByteString, isLast: boolean): void {
+  out.byteString(isLast ? bytes : escaped(bytes))
+  if (!isLast) out.byteString(END)
 }
 
 const BEYOND_ASCII = /\P{ASCII}/u
@@ -174,9 +220,10 @@ function encodeText(text: string): ByteString {
 }
 
 /** An integer of 128 bits. */
-function encodeWide(value: bigint): ByteString {
-  const [first, ...rest] = [96n, 64n, 32n, 0n].map((bits) => Number((value >> bits) & 0xffff_ffffn))
-  return bigEndian32(((first as number) ^ SIGN) >>> 0) + rest.map(bigEndian32).join('')
+function writeWide(out: RecordBatch, value: bigint): void {
+  const at = out.reserve(16)
+  out.view.setBigUint64(at, (value >> 64n) + 2n ** 63n)
+  out.view.setBigUint64(at + 8, value)
 }
 
 function itemType(type: ArrayType | RowType, at: number): SqlType {
@@ -213,15 +260,17 @@ function encodeShape(shape: ArrayShape, type: ArrayType): ByteString {
 const NAN = '\xff\xf8\0\0\0\0\0\0'
 const scratch = new DataView(new ArrayBuffer(8))
 
-function encodeDouble(value: number): ByteString {
-  if (Number.isNaN(value)) return NAN
+function writeDouble(out: RecordBatch, value: number): void {
+  if (Number.isNaN(value)) {
+    out.byteString(NAN)
+    return
+  }
   // -0 + 0 is 0.
   scratch.setFloat64(0, value + 0)
-  const high = scratch.getUint32(0)
-  const low = scratch.getUint32(4)
-  return high >= SIGN
-    ? bigEndian32(~high >>> 0) + bigEndian32(~low >>> 0)
-    : bigEndian32(high + SIGN) + bigEndian32(low)
+  const high = scratch.getInt32(0)
+  const low = scratch.getInt32(4)
+  out.bigEndian32(high < 0 ? ~high : high ^ SIGN)
+  out.bigEndian32(high < 0 ? ~low : low)
 }
 
 function encodeSingle(value: number): ByteString {

@@ -2,6 +2,7 @@
 
 import { bigEndian32, readBigEndian32 } from '../../lib/big-endian.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
+import { type RecordBatch, writtenBytes } from '../../lib/record-batch.ts'
 import { rescale } from './decimal.ts'
 import { INFINITY_EXPONENT, isNonFinite } from './non-finite.ts'
 import { magnitude, trimScale } from './numeric.ts'
@@ -11,12 +12,17 @@ const [NEGATIVE, ZERO, POSITIVE] = ['\x01', '\x02', '\x03']
 const HIGH = 2 ** 32
 const SIGN = 0x8000_0000
 
-export function encodeInteger(value: Integer): ByteString {
-  if (typeof value === 'bigint') {
-    return bigEndian32(Number(value >> 32n) + SIGN) + bigEndian32(Number(value & 0xffff_ffffn))
+export function writeInteger(out: RecordBatch, value: Integer): void {
+  const at = out.reserve(8)
+  if (typeof value === 'bigint') out.view.setBigUint64(at, value + 2n ** 63n)
+  else {
+    out.view.setInt32(at, Math.floor(value / HIGH) ^ SIGN)
+    out.view.setInt32(at + 4, value | 0)
   }
-  const high = Math.floor(value / HIGH)
-  return bigEndian32(high + SIGN) + bigEndian32(value - high * HIGH)
+}
+
+export function encodeInteger(value: Integer): ByteString {
+  return writtenBytes(writeInteger, value, null)
 }
 
 export function decodeInteger(key: ByteString, at: number): Integer {
