@@ -7,7 +7,7 @@ import { assert, must } from '../../lib/assert.ts'
 
 /** One operation. Operations known to have had no effect are not part of a history. */
 export interface HistoryOperation<Input, Output> {
-  readonly client: number
+  readonly client: number | string
   readonly key: string
   readonly input: Input
   /** Null when the outcome is unknown: it may have taken effect, may still, or never will. */
@@ -18,7 +18,7 @@ export interface HistoryOperation<Input, Output> {
 }
 
 interface Pending<Input> {
-  readonly client: number
+  readonly client: number | string
   readonly key: string
   readonly input: Input
   readonly invoked: number
@@ -30,7 +30,7 @@ export class History<Input, Output> {
   #position = 0
 
   /** Call right before the request is sent; returns the operation's id. */
-  invoke(client: number, key: string, input: Input): number {
+  invoke(client: number | string, key: string, input: Input): number {
     const invoked = this.#position++
     this.#pending.set(invoked, { client, key, input, invoked })
     return invoked

@@ -161,6 +161,25 @@ test('a long pipeline of unknown outcomes is decided quickly if a consecutive pa
   assert.equal(verdictFor(2 ** 20), 'unknown')
 })
 
+test('a long answered pipeline is decided quickly, although an unanswered operation has overtaken it', () => {
+  const pipeline = [
+    op([0, 100], increment(), number(2)),
+    ...Array.from({ length: 20 }, (_, i) => op([1 + i, 101 + i], set(`v${i}`), done)),
+  ]
+  const verdictFor = (clientOf: (invoked: number) => number) => {
+    const sent = pipeline.map((each) => ({ ...each, client: clientOf(each.invoked) }))
+    return checkLinearizability([...sent, op([50, 0], increment(), null)], keyModel, { steps: 1_000 }).kind
+  }
+  assert.equal(
+    verdictFor(() => 1),
+    'linearizable',
+  )
+  assert.equal(
+    verdictFor((invoked) => invoked),
+    'unknown',
+  )
+})
+
 test('a search beyond its budget is unknown, not a success', () => {
   const operations = Array.from({ length: 24 }, (_, i) => op([i, 100 + i], set(`v${i}`), done))
   operations.push(op([200, 201], get, value('nobody')))

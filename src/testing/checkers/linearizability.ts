@@ -35,12 +35,13 @@ export function checkLinearizability<State, Input, Output>(
     const relevant = ofKey.filter((each) => each.output !== null || !model.isRead(each.input))
     const search = (isInOrder: boolean): LinearizabilityVerdict =>
       new Search(key, relevant, model, budget, isInOrder).run()
-    // The unanswered commands of a broken pipeline have too many orders to try, but usually ran as they were sent.
+    // The commands of a long or broken pipeline have too many orders to try, but usually ran as they were sent.
     const hasPipeline = relevant.filter(({ output }) => output === null).length >= PIPELINE_LENGTH
     if (hasPipeline && search(true).kind === 'linearizable') continue
     const verdict = search(false)
     if (verdict.kind === 'illegal') return verdict
-    if (verdict.kind === 'unknown') unknown ??= verdict
+    if (verdict.kind === 'unknown' && (hasPipeline || search(true).kind !== 'linearizable'))
+      unknown ??= verdict
   }
   return unknown ?? { kind: 'linearizable' }
 }
@@ -86,7 +87,7 @@ class Search<State, Input, Output> {
   readonly #operations: readonly HistoryOperation<Input, Output>[]
   readonly #model: SequentialModel<State, Input, Output>
   readonly #budget: CheckBudget
-  /** Of the operations with an unknown outcome, only consecutive ones are placed, so a failure proves nothing. */
+  /** Only the orders in which pipelines usually run are tried, so a failure proves nothing. */
   readonly #isInOrder: boolean
   /** Placed operations with known and unknown outcomes. Separate sets keep both names short. */
   readonly #known: LinearizedSet
@@ -180,14 +181,22 @@ class Search<State, Input, Output> {
 
   #place(event: Event<Input, Output>): boolean {
     const { input, output } = event.operation
-    if (this.#isInOrder && output === null) {
-      const last = this.#placed.findLast((each) => each.event.operation.output === null)
-      if (last !== undefined && event.index !== last.event.index + 1) return false
-    }
+    if (this.#isInOrder && !this.#isInTurn(event)) return false
     this.#steps++
     const next = this.#model.step(this.#state, input, output)
     if (next === ILLEGAL || this.#isRedundant(input, output, next)) return false
     return this.#add(event, next, false)
+  }
+
+  /** An unanswered operation follows the one before it, and an answered one all that its client got answers to before. */
+  #isInTurn({ operation: { client, output, returned }, index, previous }: Event<Input, Output>): boolean {
+    if (output === null) {
+      const last = this.#placed.findLast((each) => each.event.operation.output === null)
+      return last === undefined || index === last.event.index + 1
+    }
+    for (let event = previous; event !== null && event !== this.#head; event = event.previous)
+      if (event.operation.client === client && event.operation.returned < returned) return false
+    return true
   }
 
   /** Returns false if the same set of operations was already placed with the same resulting state. */

@@ -44,7 +44,8 @@ export class SimClientConnection {
   readonly process: SimProcess
   /** The highest counter values that stale reads saw. */
   readonly staleCounters = new Map<string, number>()
-  readonly #client: number
+  /** Its name in the history. A client may have several connections, and only each keeps an order. */
+  readonly #client: string
   readonly #timeoutMs: number
   readonly #recorder: HistoryRecorder
   readonly #session: Session
@@ -56,7 +57,7 @@ export class SimClientConnection {
     this.machine = machine
     this.node = node
     this.process = machine.sim.process
-    this.#client = client
+    this.#client = `${client}.${recorder.connections++}`
     this.#recorder = recorder
     this.#session = node.openSession()
     this.process.onExit(() => this.#broken())

@@ -48,6 +48,7 @@ export class HistoryRecorder {
   readonly #world: SimWorld
   readonly #quorum: QuorumChecker
   readonly #params: NodeSimParams
+  connections = 0
   operations = 0
   acknowledged = 0
   refused = 0
