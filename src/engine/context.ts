@@ -37,6 +37,7 @@ import { WallTime } from './keyspace/wall-time.ts'
 import { IdempotencyTable } from './kv/idempotency.ts'
 import { blocksOf } from './layers/layer-format.ts'
 import { Layers } from './layers/layers.ts'
+import { MergeCheck } from './layers/merge-check.ts'
 import { ConflictCheck } from './locks/conflict-check.ts'
 import { LOCK_KINDS } from './locks/lock-request.ts'
 import { LockTable } from './locks/lock-table.ts'
@@ -104,6 +105,7 @@ export class CommandContext {
   readonly meter = new CostMeter()
   readonly work = new Work(this.meter)
   readonly layers = new Layers()
+  readonly merges: MergeCheck = new MergeCheck(this)
   readonly replication = new ReplicationLog(this)
   readonly lockTable = new LockTable(
     this.meter,
@@ -185,7 +187,7 @@ export class CommandContext {
   ) {
     this.raiseLevel = raiseLevel
     this.findCommand = findCommand
-    this.rows = new Rows(store, this.work, this.meter, this.layers)
+    this.rows = new Rows(store, this.work, this.meter, this.merges)
     this.#lookup = new RecordLookup(this.rows, this.databases)
     this.collections = collections
     this.#runInner = runInner
@@ -412,6 +414,7 @@ export class CommandContext {
     this.keyspaceStats.begin()
     this.recency.begin(this.usage.limit, options.nowMs, options.isOwn, options.noTouch === true)
     this.locks.begin()
+    this.merges.begin()
     this.catalog.begin()
   }
 

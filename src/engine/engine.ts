@@ -482,6 +482,7 @@ export class KvEngine implements Engine {
             ? execute(context, row, command.args)
             : runWithAuthStamp(context, command.authStamp, execute, row, command.args)
       if (context.locks.hasConflicts) throw new CommandAborted(context.locks.reply())
+      if (writable) context.merges.checkWritten()
       if (writable) context.replication.endTransaction()
       if (writable && context.sharding.count > 0) recordCatalogChanges(context)
       if (writable && context.isTaking) context.rows.wrote(context.sender.claimRoom(reply))

@@ -84,6 +84,8 @@ export const internalLimits = {
   sqlLayerBlockBytes: 8 * 1024, // L5
   /** Blocks of a layer that one command merges, which takes about 5 ms. */
   sqlMergeBlocks: 16, // L9
+  /** Blocks of unmerged layers that one write looks up. If it needs more, it waits for the merge. */
+  sqlMergeSeeks: 1_000, // L7
   /** Merged blocks of a layer after which their disk space is freed, without waiting for a compaction. */
   sqlFreedBlocks: 4_096, // L12
   /** The replication log is trimmed once this much of it is confirmed by all slots. */

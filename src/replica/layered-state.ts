@@ -184,8 +184,7 @@ class LayerRead {
   }
 
   #seekKey(key: ByteString): ByteString {
-    const layer = this.#layer
-    return blockKey(layer.id, mayHaveRecords(layer, key, `${key}\0`) ? provisionalKey(layer, key) : key)
+    return blockKey(this.#layer.id, provisionalKey(this.#layer, key))
   }
 
   /** The first block from `from` on, or the last before `to`. Null if there is none. */

@@ -14,12 +14,9 @@ import { LAYERS_LEVEL } from '../history/versions.ts'
 import { layerLock } from '../locks/lock-request.ts'
 import { LAYERS_SESSION } from '../locks/lock-view.ts'
 import type { BulkWrite } from '../state/rows.ts'
-import { blockKey, blocksOf, finalBlock, LOG_KEYS, MESSAGE_KEYS } from './layer-format.ts'
+import { blockKey, blocksOf, finalBlock, LARGE_BLOCK_BYTES, LOG_KEYS, MESSAGE_KEYS } from './layer-format.ts'
 import { mergeMessages } from './layer-messages.ts'
 import type { CommittedLayer } from './layers.ts'
-
-/** A step of the merge ends early after a block of this size. */
-const LARGE_BLOCK_BYTES = 64 * 1024
 
 /** L5: the arguments after the layer's id are the last key of a block, the block, and so on. */
 const stageLayer = internalCommand(86, 'internal|stagelayer', {

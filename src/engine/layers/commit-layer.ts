@@ -70,6 +70,8 @@ function countTable(context: CommandContext, planTables: WritePlanTables, change
   if (table === null) throw new SqlFailure('COMMIT_OUTDATED', [`${changes.table}`])
   const opened = planTables.open(table.id, table.version)
   const { keyspace } = opened
+  // One layer at a time keeps the blocks of a keyspace in one order, and lets every merge end.
+  context.merges.checkKeyspace(keyspace.all)
   // A user purge ignores locks. It removes all rows of the keyspace, so one of them can stand for the others.
   const witness = replaced && opened.get(replaced.key)
   if (replaced?.seq !== (witness ? seqOf(witness) : undefined) || tables.rowsOf(table.id) < deletedRows)

@@ -5,7 +5,7 @@
  *   00000000 60 | layer id | last key   ─►   block (lib/record-block.ts)
  *
  * Until the commit, nobody knows the `_seq` of the rows. Blocks therefore count from PROVISIONAL_SEQ, and whoever reads
- * one translates it. That preserves the order of the change log, because no other change follows before the merge ends.
+ * one translates it. That preserves the order of the change log, because all of the layer's other entries are older.
  */
 
 import { bigEndian32, bigEndian64 } from '../../lib/big-endian.ts'
@@ -23,6 +23,7 @@ import {
   suffixStart,
   suffixStartIn,
 } from '../../sql/rows/storage-keys.ts'
+import { type CommittedLayer, mayHaveRecords, type SeqRange } from './layers.ts'
 
 /** Until the commit, `_seq` and hidden keys count up from here, above all that the cluster will ever assign. */
 export const PROVISIONAL_SEQ = 2 ** 53 - 2 ** 32
@@ -30,13 +31,9 @@ export const PROVISIONAL_SEQ = 2 ** 53 - 2 ** 32
 export const MESSAGE_KEYS: ByteString = bigEndian32(2 ** 32 - 1)
 /** L14: the chunks for the replication log follow those. Each is a whole block, and no record block. */
 export const LOG_KEYS: ByteString = `${MESSAGE_KEYS}\xfe`
+/** A command that looks for a block reads no more of it at first. */
+export const LARGE_BLOCK_BYTES = 64 * 1024
 const BLOCKS = `${bigEndian32(0)}\x60`
-
-/** The `_seq` values that a commit has given to its layer. */
-export interface SeqRange {
-  readonly firstSeq: number
-  readonly seqCount: number
-}
 
 /** A gateway node numbers its layers within its node session (R13), so no id is used twice. */
 export function layerId(nodeSession: number, number: number): ByteString {
@@ -76,10 +73,12 @@ export function finalBlock(seqs: SeqRange, block: Buffer): Buffer {
   return bytes
 }
 
-/** The inverse, for a bound of a range in one of the layer's keyspaces. */
-export function provisionalKey({ firstSeq, seqCount }: SeqRange, key: ByteString): ByteString {
+/** The inverse, for a bound of a range. Changes that follow the layer's all lie just above its last. */
+export function provisionalKey(layer: CommittedLayer, key: ByteString): ByteString {
+  const { firstSeq, seqCount } = layer
   const start = suffixStart(key)
   if (kindAt(key) !== kinds.change || key.length < start + SEQ_SIZE) return key
+  if (!mayHaveRecords(layer, key, `${key}\0`)) return key
   const position = seqOfChange(key) - firstSeq
   if (position < 0) return key
   const seq = PROVISIONAL_SEQ + Math.min(position, seqCount)

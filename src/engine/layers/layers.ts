@@ -4,7 +4,7 @@
  *
  *   staging   `stagelayer` stores blocks of its records. Nobody reads them, and they go with the layer's lock.
  *   commit    `commit` makes the layer visible. Snapshots read it on top of its tables (replica/layered-state.ts).
- *   merge     `mergelayer` moves the records into the tables. Until it ends, commands cannot read those keyspaces.
+ *   merge     `mergelayer` moves the records into the tables. No command may use one before that (merge-check.ts).
  *
  * Changes since commit() can be rolled back (R2).
  */
@@ -13,10 +13,12 @@ import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { kinds, tableAt } from '../../sql/rows/storage-keys.ts'
-import { conflictsReply } from '../locks/lock-codec.ts'
-import { layerLock } from '../locks/lock-request.ts'
-import { CommandAborted } from '../state/abort.ts'
-import type { SeqRange } from './layer-format.ts'
+
+/** The `_seq` values that a commit has given to its layer. */
+export interface SeqRange {
+  readonly firstSeq: number
+  readonly seqCount: number
+}
 
 export interface CommittedLayer extends SeqRange {
   readonly id: ByteString
@@ -78,13 +80,6 @@ export class Layers {
   /** A layer that has yet to merge records which may lie in the range. The range must not leave its table. */
   overlapping(from: ByteString, to: ByteString): CommittedLayer | undefined {
     return this.#state.merging.find((layer) => mayHaveRecords(layer, from, to))
-  }
-
-  /** L7: if the range may be half merged, this ends the command with a conflict on the lock of the layer (P14). */
-  checkMerged(from: ByteString, to: ByteString | null = null): void {
-    if (this.#state.merging.length === 0) return
-    const layer = this.overlapping(from, to ?? `${from}\0`)
-    if (layer !== undefined) throw new CommandAborted(conflictsReply([layerLock(layer.id, 'shared')]))
   }
 
   commit(): void {

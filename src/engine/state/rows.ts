@@ -44,9 +44,9 @@ const ENTRY_SLACK = 2 * limits.valueBytes
 /** Passes records to `put`, which copies each one. It must not fail. */
 export type BulkWrite = (put: (record: RecordBytes) => void) => void
 
-/** L7: throws if a key or range lies in a keyspace that is being merged. */
-interface MergeCheck {
-  checkMerged(from: ByteString, to?: ByteString): void
+/** L7: throws if a layer has yet to merge a key, or one in a range. */
+interface ReadCheck {
+  check(from: ByteString, to?: ByteString): void
 }
 
 /** One object serves all commands of an engine, one after the other. */
@@ -54,7 +54,7 @@ export class Rows {
   readonly #store: EngineStore
   readonly #work: Work
   readonly #meter: CostMeter
-  readonly #layers: MergeCheck | null
+  readonly #merges: ReadCheck | null
   readonly #overlay = new Overlay()
   readonly #stored: StoredRows
   /** The ranges whose rows are all dropped at commit. */
@@ -69,8 +69,8 @@ export class Rows {
   #bulk: BulkWrite | null = null
   #blind: { readonly keys: readonly ByteString[]; readonly value: Buffer | null }[] | null = null
 
-  constructor(store: EngineStore, work: Work, meter = new CostMeter(), layers: MergeCheck | null = null) {
-    this.#layers = layers
+  constructor(store: EngineStore, work: Work, meter = new CostMeter(), merges: ReadCheck | null = null) {
+    this.#merges = merges
     this.#store = store
     this.#work = work
     this.#meter = meter
@@ -201,7 +201,7 @@ export class Rows {
    * command itself deleted are skipped but count as visited (C13).
    */
   range(from: ByteString, to: ByteString, limit: number, valueBytes: number): readonly Row[] {
-    this.#layers?.checkMerged(from, to)
+    this.#merges?.check(from, to)
     this.#meter.charge(this.#overlay.sortCost)
     const staged = this.#overlay.size === 0 ? NO_KEYS : this.#overlay.keysInOrder()
     const end = lowerBound(staged, to)
@@ -233,6 +233,16 @@ export class Rows {
       break
     }
     return found
+  }
+
+  /** Like range(), without the command's own changes. The caller must bound this work. */
+  rangeUncharged(range: RowRange): readonly Row[] {
+    return this.#stored.rangeUncharged(range)
+  }
+
+  /** The keys that the command has changed, apart from those of putAtCommit(). */
+  writtenKeys(): readonly ByteString[] {
+    return this.#overlay.keysUnder('').concat((this.#blind ?? []).flatMap(({ keys }) => keys))
   }
 
   /** A null value deletes the row. Returns true if this command has changed the row before. */
@@ -344,7 +354,7 @@ export class Rows {
   }
 
   #staged(key: ByteString): Buffer | null | undefined {
-    this.#layers?.checkMerged(key)
+    this.#merges?.check(key)
     this.#meter.charge(COST.lookup + COST.keyByte * key.length)
     return this.#overlay.size === 0 ? undefined : this.#overlay.get(key)
   }

@@ -106,21 +106,25 @@ export class StoredRows {
   }
 
   range(range: RowRange): readonly Row[] {
-    const { from, to, limit, valueBytes } = range
+    const { from, to, valueBytes } = range
     this.#meter.charge(COST.range)
-    this.ranges.push(range)
-    let rows: readonly Row[]
-    try {
-      rows = this.#store.range(from, to, limit, valueBytes)
-    } catch (error) {
-      rows = this.#blocking(error, 'range', () => this.#store.range(from, to, limit, valueBytes))
-    }
+    const rows = this.rangeUncharged(range)
     let bytes = from.length + to.length
     // Whether the store truncated a value depends on its caches.
     for (const { key, value } of rows) bytes += key.length + Math.min(value.length, valueBytes)
     this.#meter.charge(COST.rangeRow * rows.length + COST.byte * bytes)
     this.#meter.hold((KEY_OVERHEAD + VALUE_OVERHEAD) * (1 + rows.length) + bytes)
     return rows
+  }
+
+  rangeUncharged(range: RowRange): readonly Row[] {
+    const { from, to, limit, valueBytes } = range
+    this.ranges.push(range)
+    try {
+      return this.#store.range(from, to, limit, valueBytes)
+    } catch (error) {
+      return this.#blocking(error, 'range', () => this.#store.range(from, to, limit, valueBytes))
+    }
   }
 
   /** G11: what to fetch after a miss: the keys that the command asked for, then those of `declared` that it did not. */

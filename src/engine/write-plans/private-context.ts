@@ -99,6 +99,7 @@ export class PrivateContext implements WriteContext {
     this.#store = new LayeredStore(base.rows, writeSet, base.meter, this.tables)
     this.rows = new Rows(this.#store, base.work, base.meter)
     this.rows.begin(true)
+    base.merges.beginWrite()
     this.hasTransactionIds = base.hasTransactionIds
     this.#transactionId = transactionId
     this.#writeSet = writeSet

@@ -62,6 +62,7 @@ export class WritePlanTables {
     this.#user = user
     this.budget = budget
     context.meter.reportCharges()
+    context.replicated?.merges.beginWrite()
   }
 
   /** See CostMeter.expect(). The early error can replace that of a row, so older entries must not get it. */
@@ -106,15 +107,14 @@ export class WritePlanTables {
       this.budget,
       this.#isPostgres,
     )
-    // L7: even a write that reads nothing must follow the layer's rows in the change log and in topics.
-    replicated?.layers.checkMerged(rows.keyspace.prefix, rows.keyspace.all.to)
+    const routes = routesOf(tables.definitions, table)
+    replicated?.merges.checkOpened(rows.keyspace.all, routes.length > 0)
     if (hasLinks(tables.definitions, table) || table.indexes.some(isCheckedAfterWrites)) {
       this.#keys ??= new KeyConstraints(this.#context, this.#owner, this.budget, (other) =>
         this.open(other.id, other.version),
       )
       rows.onChange = (changes) => this.#keys?.note(rows, changes)
     }
-    const routes = routesOf(tables.definitions, table)
     if (routes.length > 0 && (replicated !== null || this.#context.forecast)) {
       const user = isOwned(table) ? accountOf(this.#owner).name : this.#user
       rows.feed = new TableFeed(this.#context, rows.shape, routes, user)
@@ -173,7 +173,7 @@ export class WritePlanTables {
     { shape, keyspace, earlierChanges }: TableRows,
     { seq, changes }: SearchSnapshot,
   ): readonly ByteString[] {
-    const { rows, tables } = this.#context
+    const { rows, tables, replicated } = this.#context
     const { id } = shape.table
     // Each change has left at most one change log entry.
     const all = tables.changesOf(id) - changes
@@ -183,6 +183,7 @@ export class WritePlanTables {
     // In a table with owners the counter covers all of them, so only this owner's change log can decide.
     if (all > most && !isOwned(shape.table)) throw new CommandAborted(SEARCH_AGAIN)
     const { from, to } = keyspace.changes(seq)
+    if (replicated?.merges.hidesChanges({ from, to }, seq)) throw new CommandAborted(SEARCH_AGAIN)
     const changed = rows.range(from, to, Math.min(all, most + 1), Number.POSITIVE_INFINITY)
     if (changed.length > most) throw new CommandAborted(SEARCH_AGAIN)
     return changed

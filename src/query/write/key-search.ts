@@ -150,7 +150,8 @@ function* findKeys(search: KeySearch): Pauses<FoundInputs> {
   let found = search.found ?? (yield* scan(search))
   const { tables } = search.deps.host.group.state
   const changesSince = (): number => tables.changesOf(table.id) - found.changes
-  let changes = changesSince()
+  // Apply may have asked for another round because of a layer with few rows (L7).
+  let changes = search.found === null ? changesSince() : Number.POSITIVE_INFINITY
   // P15: in a transaction, rows that have come to match since the search are not targets.
   while (changes >= limits.sqlChangesSince / 2 && search.call.transaction === null) {
     if (++search.rounds > ROUNDS) throw new StatementFailure(new SqlFailure('SEARCH_OVERTAKEN', [table.name]))

@@ -10,10 +10,12 @@ import type { MigrationSchedule, MigrationTheme } from '../migration-sim/themes.
 import type { InjectedBugCase } from './injected-bug-seeds.ts'
 import { injectNodeBug, type NodeBug } from './injected-bugs.ts'
 import { SHARD_SCHEDULES } from './injected-shard-cases.ts'
+import { writeDuringMerge } from './layers/merge-writers.ts'
 import {
   addIndexInPhase,
   INSERTS,
   mergeOnFullDisk,
+  ONE_NODE,
   purgeInPhase,
   readThroughMerge,
   restoreInPhase,
@@ -324,6 +326,11 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     liveStaysAttached: /A copy from|Row \d+ was/,
     liveCatchesUpEarly: /A copy from|Row \d+ was/,
   }),
+  ...casesOf((seed) => failureOf(() => writeDuringMerge(seed, ONE_NODE)), {
+    mergeOverwritesWrite: /CHECK DATABASE/,
+    blindWritePassesMerge: /CHECK DATABASE/,
+    seekWithFinalSeq: /The change log is wrong/,
+  }),
   ...inScenario(readThroughMerge, {
     provisionalSeqShown: /The merge has changed the rows|precedes an earlier commit/,
     blocksFreedEarly: /Missing unfinished layer/,
@@ -441,14 +448,16 @@ function inNodes(params: Partial<NodeSimParams>, findings: Partial<Record<Bug, R
 
 /** The scenario has no random faults, so every seed is the same. */
 function inScenario(scenario: () => void, findings: Partial<Record<Bug, RegExp>>): InjectedBugCase[] {
-  return casesOf(() => {
-    try {
-      scenario()
-      return null
-    } catch (error) {
-      return (error as Error).message
-    }
-  }, findings)
+  return casesOf(() => failureOf(scenario), findings)
+}
+
+function failureOf(scenario: () => void): string | null {
+  try {
+    scenario()
+    return null
+  } catch (error) {
+    return (error as Error).message
+  }
 }
 
 function inMigrations(

@@ -4,6 +4,7 @@ import { internalCommands } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { PROVISIONAL_SEQ } from '../../engine/layers/layer-format.ts'
 import { Layers } from '../../engine/layers/layers.ts'
+import { MergeCheck } from '../../engine/layers/merge-check.ts'
 import { Rows } from '../../engine/state/rows.ts'
 import { readRows } from '../../engine/tables/read-rows.ts'
 import { Tables } from '../../engine/tables/tables.ts'
@@ -43,7 +44,22 @@ function uncheckedCommand(command: Pick<typeof readRows, 'execute'>): () => void
 
 export const layerBugs = {
   /** L7: writes and local runs do not wait for a merge. */
-  writePassesMerge: () => patch(Layers.prototype, 'checkMerged', () => () => {}),
+  writePassesMerge: () => patch(MergeCheck.prototype, 'check', () => () => {}),
+  /** L7: a write is checked only for what it reads. */
+  mergeOverwritesWrite: () => patch(MergeCheck.prototype, 'checkWritten', () => () => {}),
+  /** L7: the entries of GIN indexes, which bypass the overlay, are not checked. */
+  blindWritePassesMerge: () =>
+    intercept(Rows.prototype, 'writtenKeys', ({ self }) => self.changedUnder('').map(({ key }) => key)),
+  /** L7: the check looks for a change log entry under its final `_seq`. */
+  seekWithFinalSeq: () =>
+    intercept(MergeCheck.prototype, 'check', ({ original }, from, to) =>
+      during(
+        patchGetter(Layers.prototype, 'merging', (_self, merging) =>
+          merging().map((layer) => ({ ...layer, firstSeq: PROVISIONAL_SEQ })),
+        ),
+        () => original(from, to),
+      ),
+    ),
   /** L7: a point read gets the stored row, although a layer has a newer one. */
   pointReadIgnoresLayer: () =>
     intercept(KvEngine.prototype, 'executeRead', ({ original }, ...read) =>
@@ -51,12 +67,9 @@ export const layerBugs = {
     ),
   /** L7: the search for the children of a parent misses those that are not merged. */
   unmergedChildrenMissed: () =>
-    undoAll(
-      intercept(Rows.prototype, 'range', ({ original }, ...args) => unchecked(() => original(...args))),
-      intercept(Layers.prototype, 'checkMerged', ({ original }, from, to) => {
-        if (to == null) original(from)
-      }),
-    ),
+    intercept(MergeCheck.prototype, 'check', ({ original }, from, to) => {
+      if (to === undefined) original(from)
+    }),
   /** L7: a backfill reads a keyspace that is half merged. */
   jobReadsHalfMerged() {
     const read = new Set<string>()

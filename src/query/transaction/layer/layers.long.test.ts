@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { blocksOf } from '../../../engine/layers/layer-format.ts'
+import { writePlanCommands } from '../../../engine/write-plans/commands.ts'
 import { SeededRandom } from '../../../lib/random.ts'
 import type { Slice } from '../../../lib/slice.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -188,17 +189,18 @@ test('L5, L8, L9, L10: a layer stores what a commit would, as snapshots show at 
   assert.ok(layers > 40, `${layers} layers`)
 })
 
-test('L7, L8: during the merge, readers see the whole transaction, and writers of its table wait', async (t) => {
-  const node = await open(t, 'CREATE TABLE other (id int PRIMARY KEY)')
+test('L7, L8: during the merge, readers see the whole transaction, and only writers of its rows wait', async (t) => {
+  const node = await open(t)
   const { answer } = await node.commit('UPDATE t SET k = 100 WHERE id <= 50')
   assert.equal(await node.run('SELECT k FROM t WHERE id = 50'), '100')
   assert.equal(await node.run('SELECT count(*) FROM t WHERE k = 100'), '50')
   const restore = lowerLimits(PLAIN)
-  assert.equal(await node.run('INSERT INTO other VALUES (1)'), '')
+  assert.equal(await node.run('INSERT INTO t VALUES (99, 99, 100)', 'UPDATE t SET k = 100 WHERE u = 51'), '')
+  assert.equal(await node.run('BEGIN', 'DELETE FROM t WHERE id = 52', 'COMMIT'), '')
   const writes = [
     runAll(node.connect(), 'UPDATE t SET k = k + 1 WHERE id = 50'),
     runAll(node.connect(), 'BEGIN', 'UPDATE t SET k = k + 2 WHERE id = 49', 'COMMIT'),
-    runAll(node.connect(), 'INSERT INTO t VALUES (99, 99, 100)'),
+    runAll(node.connect(), 'DELETE FROM t WHERE k = 100 AND id < 3'),
   ]
   await node.untilWaiting(3)
   node.merge()
@@ -206,6 +208,58 @@ test('L7, L8: during the merge, readers see the whole transaction, and writers o
   restore()
   assert.equal(await node.run('SELECT id, k FROM t WHERE k > 100 ORDER BY id'), '49,102 50,101')
   node.assertNothingLeft()
+})
+
+for (const [cause, setup, lowered] of [
+  ['its table is the source of a topic', 'CREATE TOPIC feed; ALTER TOPIC feed ADD SOURCE t ON INSERT', {}],
+  ['it has used up its seeks', '', { sqlMergeSeeks: 1 }],
+] as const) {
+  test(`L7: a writer of other rows waits for the merge if ${cause}`, async (t) => {
+    const node = await open(t, setup)
+    const { answer } = await node.commit('UPDATE t SET k = 100 WHERE id <= 50')
+    const restore = lowerLimits({ ...PLAIN, ...lowered })
+    const insert = node.run('INSERT INTO t VALUES (99, 99, 100)')
+    await node.untilWaiting(1)
+    node.merge()
+    assert.deepEqual([await answer, await insert], ['', ''])
+    restore()
+  })
+}
+
+test('L7: a writer passes the large rows of a layer, and waits for each of them', async (t) => {
+  const node = await open(t, 'ALTER TABLE t ADD v text')
+  const { answer } = await node.commit("UPDATE t SET v = repeat('x', 100000) WHERE id IN (10, 20)")
+  const restore = lowerLimits(PLAIN)
+  assert.equal(await node.run('UPDATE t SET k = 100 WHERE id IN (9, 15, 21)'), '')
+  const update = node.run('UPDATE t SET k = length(v) WHERE id = 20 RETURNING k')
+  await node.untilWaiting(1)
+  node.merge()
+  assert.deepEqual([await answer, await update], ['', '100000'])
+  restore()
+})
+
+test('L7: a write whose search precedes a layer searches again, and does not wait', async (t) => {
+  const node = await open(t, 'ALTER TABLE t ADD v int DEFAULT 0', 'UPDATE t SET v = 1 WHERE id = 60')
+  const { group } = node.executor
+  const { promise: held, resolve: hold } = Promise.withResolvers<() => void>()
+  const execute = group.execute.bind(group)
+  const sent = t.mock.method(group, 'execute', (...[command, ...rest]: Parameters<typeof execute>) =>
+    command.spec === writePlanCommands.changeRows
+      ? hold(() => execute(command, ...rest))
+      : execute(command, ...rest),
+  )
+  let restore = lowerLimits(PLAIN)
+  const update = node.run('UPDATE t SET k = 100 WHERE v = 1 RETURNING id')
+  const send = await held
+  sent.mock.restore()
+  restore()
+  const { answer } = await node.commit('UPDATE t SET v = 2 WHERE id <= 50')
+  restore = lowerLimits(PLAIN)
+  send()
+  assert.equal(await update, '60')
+  restore()
+  node.merge()
+  assert.equal(await answer, '')
 })
 
 test('L7: a parent cannot be deleted while its children are unmerged', async (t) => {

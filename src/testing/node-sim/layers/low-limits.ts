@@ -23,6 +23,7 @@ export function lowerLayerLimits(seed: number): () => void {
     sqlMergeBlocks: pick(random, [1, 1, 2, limits.sqlMergeBlocks]),
     sqlFreedBlocks: pick(random, [3, limits.sqlFreedBlocks]),
     sqlWriteSetBytes: pick(random, [1, 2_000, limits.sqlWriteSetBytes]),
+    sqlMergeSeeks: pick(random, [3, limits.sqlMergeSeeks, limits.sqlMergeSeeks]),
   })
   return undoAll(undo, lowerBackfillLimits(seed))
 }

@@ -5,13 +5,21 @@ import { LOCK_KINDS } from '../../../engine/locks/lock-request.ts'
 import type { Row } from '../../../engine/state/store.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Node } from '../../../node/node.ts'
+import { tableAt } from '../../../sql/rows/storage-keys.ts'
 import { storeOf } from '../shard-helpers.ts'
 import { check } from '../violation.ts'
 import { ALL_BLOCKS } from './committed-puts.ts'
 
 export class LayerObserver {
   /** All but `layers` count on every replica. A layer is also loaded when a node restarts. */
-  readonly counts = { layers: 0, layersDropped: 0, layersLoaded: 0, layerReads: 0, mergeWaits: 0 }
+  readonly counts = {
+    layers: 0,
+    layersDropped: 0,
+    layersLoaded: 0,
+    layerReads: 0,
+    mergeWaits: 0,
+    writesInMerge: 0,
+  }
   readonly #committed = new Set<string>()
 
   /** Call it before the process applies anything. */
@@ -20,8 +28,8 @@ export class LayerObserver {
     const engine = must(node.engines[group], 'engine')
     const layers = engine.layers as Layers
     const store = storeOf(node, group)
-    const [load, checkMerged] = [layers.load.bind(layers), layers.checkMerged.bind(layers)]
-    const setMerging = layers.setMerging.bind(layers)
+    const [load, setMerging] = [layers.load.bind(layers), layers.setMerging.bind(layers)]
+    const count = engine.tables.count.bind(engine.tables)
     const [pin, dropRange] = [store.pin.bind(store), store.dropRange.bind(store)]
     counts.layersLoaded += layers.merging.length
     layers.load = (reader) => {
@@ -31,10 +39,13 @@ export class LayerObserver {
     layers.setMerging = (merging) => {
       setMerging(merging)
       for (const { id } of merging) counts.layers = this.#committed.add(`${group} ${id}`).size
+      if (engine.locks.holders().some(({ waiting }) => waiting?.name[0] === LOCK_KINDS.layer))
+        counts.mergeWaits++
     }
-    layers.checkMerged = (from, to) => {
-      if (layers.overlapping(from, to ?? `${from}\0`) !== undefined) counts.mergeWaits++
-      checkMerged(from, to)
+    engine.tables.count = (table, ...changes) => {
+      if (layers.merging.some(({ prefixes }) => prefixes.some((prefix) => tableAt(prefix) === table)))
+        counts.writesInMerge++
+      count(table, ...changes)
     }
     store.dropRange = (from, to) => {
       if (from.startsWith(ALL_BLOCKS.from) && to.endsWith('\xff')) counts.layersDropped++

@@ -25,6 +25,10 @@ for (const [name, params] of Object.entries(LAYERED_WORKLOADS)) {
   })
 }
 
+test('L7: small transactions write the tables of a merge', () => {
+  runUntilSeen({ ...LAYERED_WORKLOADS.transactions, faultyMs: 800, backupMs: 0 }, ['writesInMerge'])
+})
+
 extendedTest('L11: layers keep their guarantees through snapshot installs and restarts', () => {
   const params = {
     ...LAYERED_WORKLOADS.transactions,
