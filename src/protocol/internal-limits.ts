@@ -86,6 +86,8 @@ export const internalLimits = {
   sqlMergeBlocks: 16, // L9
   /** Blocks of unmerged layers that one write looks up. If it needs more, it waits for the merge. */
   sqlMergeSeeks: 1_000, // L7
+  /** Layers that only delete rows may take this much in all while disk space is low. */
+  sqlLowDiskLayerBytes: 32 * MiB, // L12
   /** Merged blocks of a layer after which their disk space is freed, without waiting for a compaction. */
   sqlFreedBlocks: 4_096, // L12
   /** The replication log is trimmed once this much of it is confirmed by all slots. */

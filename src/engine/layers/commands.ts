@@ -3,10 +3,11 @@
 import { must } from '../../lib/assert.ts'
 import { type ByteString, copyRange, fromByteString, toByteString } from '../../lib/bytes.ts'
 import { RecordBlockCursor } from '../../lib/record-block.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import { OK_REPLY } from '../../protocol/reply.ts'
+import { errorCodeReply, OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { tableAt } from '../../sql/rows/storage-keys.ts'
+import { kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
 import { failedReply } from '../../sql/write-format/outcome.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
@@ -18,13 +19,20 @@ import { blockKey, blocksOf, finalBlock, LARGE_BLOCK_BYTES, LOG_KEYS, MESSAGE_KE
 import { mergeMessages } from './layer-messages.ts'
 import type { CommittedLayer } from './layers.ts'
 
-/** L5: the arguments after the layer's id are the last key of a block, the block, and so on. */
+/**
+ * L5: the arguments after the layer's id are the last key of a block, the block, and so on. It checks for itself
+ * whether it needs disk space (L12).
+ */
 const stageLayer = internalCommand(86, 'internal|stagelayer', {
   syntax: 'layer:string [block:string]...',
-  does: 'grow',
+  does: 'write',
   level: LAYERS_LEVEL,
   summary: 'Stores records that a large transaction has yet to commit.',
-  execute: ({ layers, locks, rows }, [first, ...blocks]) => {
+  execute: (context, [first, ...blocks]) => {
+    const { layers, locks, rows } = context
+    const refusal = context.growthRefused ? refusalOnLowDisk(context, blocks) : null
+    if (refusal !== null) return refusal
+    context.mayGrow = true
     const id = toByteString(first as Buffer)
     if (!locks.holds(layerLock(id, 'exclusive'))) return failedReply(new SqlFailure('LOCKS_LOST'), 0)
     for (let at = 0; at < blocks.length; at += 2)
@@ -52,6 +60,24 @@ export const layerCommands = { stageLayer, mergeLayer }
 
 export function mergeCommand({ id }: CommittedLayer): { readonly code: number; readonly args: Buffer[] } {
   return { code: mergeLayer.code, args: [fromByteString(id)] }
+}
+
+/** Deletions free space only after their merge, so those that are under way must be too small to fill the disks. */
+function refusalOnLowDisk({ layers, engineLevel }: CommandContext, args: readonly Buffer[]): Buffer | null {
+  const blocks = args.filter((_arg, at) => at % 2 === 1)
+  const addsData = (block: Buffer, at: number): boolean => {
+    const lastKey = toByteString(args[2 * at] as Buffer)
+    const kind = lastKey < MESSAGE_KEYS ? kindAt(lastKey) : null
+    if (kind !== kinds.row && kind !== kinds.index) return false
+    for (const record = new RecordBlockCursor(block); record.next();) if (record.start >= 0) return true
+    return false
+  }
+  if (engineLevel < RELEASE_19_LEVEL || blocks.some(addsData)) return errorCodeReply('DISK_FULL')
+  // Only the number of stored blocks is known, so they count as being as large as these.
+  const blockBytes = blocks.reduce((sum, { length }) => sum + length, 0) / blocks.length
+  if ((layers.storedBlocks + blocks.length) * blockBytes <= limits.sqlLowDiskLayerBytes) return null
+  const values = [`${limits.sqlLowDiskLayerBytes}`, `${limits.sqlChangedRows}`]
+  return failedReply(new SqlFailure('LAYER_DISK_FULL', values), 0)
 }
 
 function mergeStep(context: CommandContext, layer: CommittedLayer): void {

@@ -61,6 +61,13 @@ export class Layers {
     return this.#state.merging
   }
 
+  /** Those of all layers that are in the store. */
+  get storedBlocks(): number {
+    const { staged, merging } = this.#state
+    const unmerged = merging.map(({ blocks, mergedBlocks }) => blocks - mergedBlocks)
+    return [...staged.values(), ...unmerged].reduce((sum, blocks) => sum + blocks, 0)
+  }
+
   /** 0 if the layer is not being staged. */
   stagedBlocks(id: ByteString): number {
     return this.#state.staged.get(id) ?? 0

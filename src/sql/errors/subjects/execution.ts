@@ -29,7 +29,13 @@ export const executionErrors = {
     number: 4100,
     state: '53100',
     text: 'could not write to a temporary file: the disk of this node has too little free space',
-    hint: 'sort, group or join fewer rows or columns, or free some disk space',
+    hint: 'sort, group, join, change or delete fewer rows at a time, or free some disk space',
+  },
+  LAYER_DISK_FULL: {
+    number: 4110,
+    state: '53100',
+    text: 'a majority of the disks is nearly full, and large deletions may take only {0} bytes until they have room',
+    hint: 'delete at most {1} rows at a time, or use TRUNCATE or DROP TABLE',
   },
   TEMPORARY_FILES_TOO_LARGE: {
     number: 4101,
