@@ -1,17 +1,10 @@
-/** Long JSON texts: isJson() and jsonbOf() as work that can pause. They are slower, and have the same results. */
+/** Long JSON texts: isJson() and jsonbOf() as work that can pause. They have the same results. */
 
 import type { LongWork } from '../../lib/long-work.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { endOfString } from '../../sql/types/json.ts'
-import {
-  checkParsedLength,
-  type JsonObject,
-  type JsonTree,
-  treeText,
-  unquote,
-} from '../../sql/types/json-tree.ts'
-import { canonicalScalars, type Jsonb, jsonbOfTree } from '../../sql/types/jsonb.ts'
+import { CanonicalJson } from '../../sql/types/canonical-json.ts'
+import { Jsonb } from '../../sql/types/jsonb.ts'
 
 /** Tokens and escapes between two pauses. */
 const STEP = 2_048
@@ -85,42 +78,11 @@ export function* isLongJson(text: string): LongWork<boolean> {
   return isValid && expected === 'nothing'
 }
 
-interface OpenContainer {
-  readonly items: JsonTree[] | JsonObject
-  /** The key whose value comes next. */
-  key: string | null
-}
-
-/** `json` must be valid. Each container becomes its canonical text as soon as it ends, and then counts as a scalar. */
+/** `json` must be valid. */
 export function* longJsonbOf(json: string): LongWork<Jsonb> {
-  checkParsedLength(json.length)
-  const canonical = canonicalScalars(json)
-  const open: OpenContainer[] = []
-  for (let at = 0, steps = 0; ;) {
-    if (++steps % STEP === 0) yield
-    const start = at
-    const mark = json[at++]
-    if (isSpace(mark) || mark === ',' || mark === ':') continue
-    if (mark === '[' || mark === '{') {
-      open.push({ items: mark === '[' ? [] : new Map(), key: null })
-      continue
-    }
-    let text: string
-    if (mark === ']' || mark === '}') text = treeText((open.pop() as OpenContainer).items)
-    else {
-      at = mark === '"' ? endOfString(json, start) : after(NUMBER_OR_KEYWORD, json, start)
-      text = canonical(json.slice(start, at))
-    }
-    const parent = open.at(-1)
-    if (parent === undefined) {
-      yield
-      return jsonbOfTree(text)
-    }
-    if (Array.isArray(parent.items)) parent.items.push(text)
-    else if (parent.key === null) parent.key = unquote(text)
-    else {
-      parent.items.set(parent.key, text)
-      parent.key = null
-    }
-  }
+  const converter = new CanonicalJson()
+  converter.begin(json, false)
+  while (!converter.read(STEP)) yield
+  yield
+  return new Jsonb(converter.text())
 }

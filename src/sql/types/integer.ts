@@ -116,11 +116,11 @@ export function readInteger(text: string): Integer | null {
   return integerOf(sign === '-' ? -BigInt(digits) : BigInt(digits))
 }
 
-/** The value of one to nine digits, and -1 for any other text. */
-export function smallNatural(text: string): number {
-  if (text.length === 0 || text.length > 9) return -1
+/** The value of the one to nine digits from `start` to `end`, and -1 for any other text. */
+export function smallNatural(text: string, start = 0, end = text.length): number {
+  if (end <= start || end - start > 9) return -1
   let value = 0
-  for (let at = 0; at < text.length; at++) {
+  for (let at = start; at < end; at++) {
     const digit = text.charCodeAt(at) - 0x30
     if (digit < 0 || digit > 9) return -1
     value = 10 * value + digit

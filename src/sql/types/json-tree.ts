@@ -30,11 +30,8 @@ export function checkParsedLength(length: number): void {
     throw new SqlFailure('TEXT_TOO_LONG_FOR', ['JSONB', `${LONGEST_PARSED}`, `${length}`])
 }
 
-/** `text` must be valid JSON. `scalar` converts each scalar and key as it is written. Of equal keys, the last wins. */
-export function parseTree(
-  text: string,
-  scalar: (written: string) => string = (written) => written,
-): JsonTree {
+/** `text` must be valid JSON. Of equal keys, the last wins. */
+export function parseTree(text: string): JsonTree {
   checkParsedLength(text.length)
   let at = 0
   /** Skips whitespace and separators, and returns the next character. */
@@ -46,7 +43,7 @@ export function parseTree(
     const start = at
     if (text[at] === '"') at = endOfString(text, at)
     else while (isInWord(text.charCodeAt(at))) at++
-    return scalar(text.slice(start, at))
+    return text.slice(start, at)
   }
   const value = (depth: number): JsonTree => {
     const first = peek()
@@ -64,7 +61,7 @@ export function parseTree(
 }
 
 /** Whether a number or keyword continues with this code unit: it is not whitespace, a comma or a closing bracket. */
-function isInWord(unit: number): boolean {
+export function isInWord(unit: number): boolean {
   return unit > 0x20 && unit !== 0x2c && unit !== 0x5d && unit !== 0x7d
 }
 
@@ -139,7 +136,7 @@ function isNumberText(scalar: string): boolean {
 }
 
 /** The digits that a number may have on each side of the decimal point. */
-const MOST_DIGITS = 1_000
+export const MOST_DIGITS = 1_000
 const SHORT_NUMBER = /^(?:0|-?[1-9]\d{0,20})(?:\.\d{1,20})?$/
 
 /** The canonical text of a scalar: a number has no exponent, and a string has only the escapes that it needs. */

@@ -5,18 +5,10 @@
 
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { utf8Of } from '../../lib/bytes.ts'
-import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { CanonicalJson } from './canonical-json.ts'
 import { checkDepth, isJson } from './json.ts'
-import {
-  canonicalScalar,
-  type JsonTree,
-  numberParts,
-  parseTree,
-  sortedMembers,
-  treeText,
-  unquote,
-} from './json-tree.ts'
+import { type JsonTree, numberParts, parseTree, sortedMembers, unquote } from './json-tree.ts'
 import type { ObjectValue } from './object-value.ts'
 
 export const JSONB_TAG = 12
@@ -82,7 +74,13 @@ export function checkJson(text: string): string {
 
 /** The input function of jsonb. */
 export function readJsonb(text: string): Jsonb {
-  return jsonbOf(checkJson(text))
+  try {
+    return converted(text, true)
+  } catch (error) {
+    // An error in the syntax or the depth comes first, wherever it is.
+    checkJson(text)
+    throw error
+  }
 }
 
 /** Shorter JSON has no number with too many digits. */
@@ -100,28 +98,20 @@ export function nestedJsonb(canonical: string): Jsonb {
   return new Jsonb(canonical)
 }
 
-/** Exponents may make a document this many characters longer, so that the work stays linear in its length. */
-const GROWTH = 256 * 1024
-
 /** Converts text that is known to be valid JSON. */
 export function jsonbOf(json: string): Jsonb {
-  return jsonbOfTree(parseTree(json, canonicalScalars(json)))
+  return converted(json, false)
 }
 
-/** Returns the function that converts the scalars and keys of `json`. */
-export function canonicalScalars(json: string): (written: string) => string {
-  let room = Math.min(GROWTH + json.length, limits.sqlTextLength)
-  return (written) => {
-    const scalar = canonicalScalar(written)
-    room -= scalar.length - written.length
-    if (room < 0) throw new SqlFailure('NOT_SUPPORTED', ['a jsonb value with so many large exponents', ''])
-    return scalar
-  }
-}
+/** It keeps its buffers, so it takes only texts up to this length. */
+const SHARED_LENGTH = 16 * 1024
+const sharedConverter = new CanonicalJson()
 
-/** Its scalars must be canonical. */
-export function jsonbOfTree(tree: JsonTree): Jsonb {
-  return new Jsonb(flat(treeText(tree), 'utf8'))
+function converted(json: string, checksScalars: boolean): Jsonb {
+  const converter = json.length <= SHARED_LENGTH ? sharedConverter : new CanonicalJson()
+  converter.begin(json, checksScalars)
+  while (!converter.read(SHARED_LENGTH));
+  return new Jsonb(converter.text())
 }
 
 /** Returns bytes, one in each character, that sort as the string should. */
@@ -130,12 +120,12 @@ type StringKey = (text: string) => string
 /** The key of any valid JSON text. As in PostgreSQL, an empty array at the top level sorts before the scalars. */
 export function jsonKey(json: string, stringKey?: StringKey): string {
   const tree = parseTree(json)
-  return Array.isArray(tree) && tree.length === 0 ? '\x00' : flat(treeKey(tree, stringKey), 'latin1')
+  return Array.isArray(tree) && tree.length === 0 ? '\x00' : flat(treeKey(tree, stringKey))
 }
 
 /** A concatenated string keeps all its parts, which take many times the memory that is counted for it. */
-function flat(text: string, encoding: BufferEncoding): string {
-  return Buffer.from(text, encoding).toString(encoding)
+function flat(bytes: string): string {
+  return Buffer.from(bytes, 'latin1').toString('latin1')
 }
 
 /** The first byte orders null, strings, negative numbers, zero, positive numbers, false, true, arrays and objects. */

@@ -4,6 +4,7 @@ import { dateOf, daysOf } from '../../../lib/calendar.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { FIRST_DAY, isDate, LAST_DAY } from '../calendar.ts'
 import { roundHalfEven } from '../double.ts'
+import { smallNatural } from '../integer.ts'
 import type { SqlType } from '../sql-type.ts'
 import {
   DATE_INFINITY,
@@ -87,7 +88,7 @@ const FIELD = new RegExp(
 )
 /** PostgreSQL 15 also reads Y2001M12D27, and a Julian day that a negative offset follows directly. */
 const LABELED_FIELDS = /^(?:y\d{1,7}m\d\d?d|j\d{1,10}-)\d/i
-const ISO = /^(\d{4})-(\d\d)-(\d\d)(?:[ T](\d\d:\d\d:\d\d(?:\.\d{1,9})?)(Z|[+-]\d\d(?::\d\d)?)?)?$/
+const ISO = /^\d{4}-\d\d-\d\d(?:[ T]\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d(?::\d\d)?)?)?$/
 
 /** Reads a value of one of TEMPORAL_KINDS. */
 export function readTemporal(
@@ -147,15 +148,8 @@ class TimeFields {
     this.#text = text
     this.#type = type
     this.#settings = settings
-    const [, year, month, day, clock, offset] = ISO.exec(text) ?? []
-    if (year === undefined) this.#readFields()
-    else {
-      this.#year = Number(year)
-      this.#month = Number(month)
-      this.#day = Number(day)
-      if (clock !== undefined) this.#readClock(clock)
-      if (offset !== undefined) this.#readOffset(offset === 'Z' ? '+0' : offset)
-    }
+    if (ISO.test(text)) this.#readIso(text)
+    else this.#readFields()
   }
 
   days(): number {
@@ -191,6 +185,22 @@ class TimeFields {
     if (this.#clock === undefined || this.special !== undefined) this.#fail()
     if (this.hasDatePart() || this.zone?.isFixed === false) this.days()
     return this.micros()
+  }
+
+  /** Nearly all input has this form, whose fields are at fixed positions. */
+  #readIso(text: string): void {
+    this.#year = smallNatural(text, 0, 4)
+    this.#month = smallNatural(text, 5, 7)
+    this.#day = smallNatural(text, 8, 10)
+    if (text.length === 10) return
+    let end = 19
+    if (text[end] === '.') for (end++; end < text.length && smallNatural(text, end, end + 1) >= 0;) end++
+    const seconds = smallNatural(text, 17, 19)
+    this.#setClock(smallNatural(text, 11, 13), smallNatural(text, 14, 16), seconds, text.slice(20, end))
+    if (end === text.length) return
+    const hours = text[end] === 'Z' ? 0 : smallNatural(text, end + 1, end + 3)
+    const minutes = end + 3 < text.length ? smallNatural(text, end + 4) : 0
+    this.#setOffset(text[end] === '-', hours, minutes, 0)
   }
 
   #readFields(): void {
@@ -364,10 +374,14 @@ class TimeFields {
     const isJoined = second === undefined && first.length > 2
     const hours = Number(isJoined ? first.slice(0, -2) : first)
     const minutes = Number(isJoined ? first.slice(-2) : (second ?? 0))
-    if (hours > 15 || minutes > 59 || Number(seconds) > 59)
+    this.#setOffset(text.startsWith('-'), hours, minutes, Number(seconds))
+  }
+
+  #setOffset(isWest: boolean, hours: number, minutes: number, seconds: number): void {
+    if (hours > 15 || minutes > 59 || seconds > 59)
       throw new SqlFailure('ZONE_OFFSET_OUT_OF_RANGE', [this.#text])
-    const size = hours * 3600 + minutes * 60 + Number(seconds)
-    this.offset = this.#once(this.offset ?? this.zone, text.startsWith('-') ? -size : size)
+    const size = hours * 3600 + minutes * 60 + seconds
+    this.offset = this.#once(this.offset ?? this.zone, isWest ? -size : size)
   }
 
   #setZone(zone: TimeZone): void {
@@ -403,6 +417,11 @@ class TimeFields {
   }
 }
 
+/** The microseconds that the last digit of a fraction counts, by the number of digits. */
+const DIGIT_MICROS = [0, 100_000, 10_000, 1_000, 100, 10, 1]
+
 function fractionMicros(digits: string): number {
-  return digits === '' ? 0 : roundHalfEven(Number(`0.${digits}`) * SECOND)
+  if (digits === '') return 0
+  const unit = DIGIT_MICROS[digits.length]
+  return unit === undefined ? roundHalfEven(Number(`0.${digits}`) * SECOND) : smallNatural(digits) * unit
 }
