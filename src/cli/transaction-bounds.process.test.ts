@@ -31,8 +31,8 @@ test('P11, P13: a node refuses what exceeds its bounds, stays within --memory, a
       return client
     }
     /** Opens transactions until one is refused. */
-    const fill = async (statement: (at: number) => string): Promise<string> => {
-      for (let at = 0; at < 30; at++) {
+    const fill = async (statement: (at: number) => string, most = 30): Promise<string> => {
+      for (let at = 0; at < most; at++) {
         const answer = await ask(await connect(), `BEGIN; ${statement(at)}`)
         if (!answer.startsWith('INSERT')) return answer
       }
@@ -53,8 +53,8 @@ test('P11, P13: a node refuses what exceeds its bounds, stays within --memory, a
     await until('all wait', async () => (await ask(other, waiting)) === `${WAITERS}`)
     const longKeys = (at: number): string =>
       `INSERT INTO t SELECT repeat('k', 3900) || '${at} ' || n FROM generate_series(1, 900) n`
-    // O16: one transaction overdraws the full lock table, and the next waits for it.
-    assert.match(await fill((at) => `SET lock_timeout = 100; ${longKeys(at)}`), /^55P03/)
+    // O16: once the lock table is full, the locks are stored.
+    assert.equal(await fill((at) => `SET lock_timeout = 100; ${longKeys(at)}`, 8), 'nothing was refused')
     const rowOf = (bytes: number) => (at: number) =>
       `INSERT INTO t VALUES ('${bytes} ${at}', repeat('x', ${bytes}))`
     // L1: the larger rows spill, and only the smaller ones stay in memory.

@@ -107,10 +107,11 @@ export class CommandContext {
   readonly layers = new Layers()
   readonly merges: MergeCheck = new MergeCheck(this)
   readonly replication = new ReplicationLog(this)
-  readonly lockTable = new LockTable(
+  readonly lockTable: LockTable = new LockTable(
     this.meter,
     this.effects,
     () => this.engineLevel,
+    this,
     (name) => this.#endWithLock(name),
   )
   /** P14: is told the locks that a write needs. */

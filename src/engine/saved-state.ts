@@ -38,7 +38,7 @@ import { tooNew } from './too-new.ts'
  * Version 1 had no idempotency keys or settings, 2 tracked flushes only for all databases together, 3 had no creations,
  * 4 no wall time, 5 no collections, 6 no tables, 7 no origin of `_seq` after a restore, 8 no schema objects,
  * 9 no lock table, 10 no function libraries, 11 no busy period or rules epoch, 12 no layers,
- * transaction ids, replication log or usage, and 13 no last clock_timestamp().
+ * transaction ids, replication log or usage, and 13 no last clock_timestamp() or stored locks.
  */
 const STATE_VERSION = 14
 const WITHOUT_CREATIONS = 3
@@ -83,7 +83,8 @@ export function saveState(
   context.settings.save(writer)
   if (version > WITHOUT_COLLECTIONS) context.collections.save(writer)
   if (version > WITHOUT_TABLES) context.tables.save(writer, tablesFormat(version))
-  if (version > WITHOUT_LOCKS) context.lockTable.store.save(writer, version > WITHOUT_LAYERS)
+  if (version > WITHOUT_LOCKS)
+    context.lockTable.store.save(writer, version > WITHOUT_LAYERS, version > WITHOUT_CLOCK_TICK)
   if (version > WITHOUT_LIBRARIES) context.libraries.save(writer)
   if (version > WITHOUT_BUSY_PERIOD) writer.u64(context.lockTable.busy.untilMs)
   if (version > WITHOUT_LAYERS) context.layers.save(writer)
@@ -123,7 +124,11 @@ export function loadState(
   context.settings.load(version === 1 ? null : reader)
   context.collections.load(version > WITHOUT_COLLECTIONS ? reader : null)
   context.tables.load(version > WITHOUT_TABLES ? reader : null, tablesFormat(version))
-  context.lockTable.store.load(version > WITHOUT_LOCKS ? reader : null, version > WITHOUT_LAYERS)
+  context.lockTable.store.load(
+    version > WITHOUT_LOCKS ? reader : null,
+    version > WITHOUT_LAYERS,
+    version > WITHOUT_CLOCK_TICK,
+  )
   context.libraries.load(version > WITHOUT_LIBRARIES ? reader : null)
   context.lockTable.busy.untilMs = version > WITHOUT_BUSY_PERIOD ? reader.u64() : 0
   context.layers.load(version > WITHOUT_LAYERS ? reader : null)

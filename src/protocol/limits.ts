@@ -289,14 +289,16 @@ export const limits = {
   sqlTransactionSchemaBytes: 4 * MiB,
   /** Connections and HTTP requests in the cluster that hold SQL locks or wait for one. */
   sqlLockHolders: 10_000, // P13
-  /** Row locks of one connection or HTTP request before it locks whole tables. It can have a quarter more locks. */
+  /** Row locks of one connection or HTTP request in memory. Further ones are stored on disk. */
   sqlHolderLocks: 20_000, // P13
   /** The same limit on their size. A lock counts as its key plus about 130 bytes. */
   sqlHolderLockBytes: 4 * MiB, // P13
   /** Size of the SQL locks of one account with the role `user`, unless it has CONNECT on a database. */
   sqlUserLockBytes: MiB, // P13
-  /** Size of all SQL locks at which holders of many locks take turns. `user` accounts without CONNECT share 75%. */
+  /** Size of all SQL locks in memory at which row locks are stored. `user` accounts without CONNECT share 75%. */
   sqlLockTableBytes: 16 * MiB, // P13
+  /** Rollbacks to savepoints that release row locks on disk. Later ones in the transaction keep them. */
+  sqlVoidLockRanges: 1_000, // O16
 
   // # SQL schema
   /** Databases, roles, and permanent views, sequences, types, functions and procedures in a cluster. */

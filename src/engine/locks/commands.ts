@@ -45,6 +45,8 @@ const takeLocks = internalCommand(62, 'internal|lock', {
       lockTable.store.setTransactionId(holder, context.tables.takeTransactionId())
     if (draws !== undefined) return lockAndDraw(context, holder, order, decodeDraws(draws))
     lockTable.lock(holder, order, context.stampMs)
+    // R20: stored locks need room in the entry.
+    context.mayGrow ||= context.staged > 0
     const name = order.requests[0]?.name
     if (name?.[0] === LOCK_KINDS.snapshot && holder.result.status === 'done')
       context.effects.exported(name.slice(1))

@@ -9,7 +9,7 @@ import { LOCK_MODES, type LockMode, type LockRequest } from './lock-request.ts'
 import { type HolderClient, LOCK_SCOPES, type LockScope } from './lock-view.ts'
 
 /** Indexes into these lists are stored, so their order must never change. */
-const POLICIES = ['wait', 'nowait', 'skip'] as const
+const POLICIES = ['wait', 'nowait', 'skip', 'store'] as const
 const RELEASES = ['transaction', 'listed', 'session', 'end', 'unneeded'] as const
 const AFTER_WRITE = ['keep', 'release', 'end'] as const
 
@@ -24,7 +24,10 @@ export interface LockOrder extends HolderStep {
   /** Set only in the holder's first command, which creates it (P18). */
   readonly client: HolderClient | null
   readonly scope: LockScope
-  /** At a conflict, the command queues and stops, stops with `busy`, or goes on to the next request. */
+  /**
+   * At a conflict, the command queues and stops, stops with `busy`, or goes on to the next request. `store` is like
+   * `wait`, for a statement that will have too many row locks for memory (O16).
+   */
   readonly policy: (typeof POLICIES)[number]
   /** The command stops once this many requests are granted, counting those that were already. By default, all. */
   readonly wanted?: number

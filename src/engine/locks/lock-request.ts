@@ -20,7 +20,7 @@ export interface LockRequest {
   readonly mode: LockMode
 }
 
-/** Is told every lock that a change needs. It never throws: its owner acts on the requests after the change has run. */
+/** Is told every lock that a change needs. Its owner acts on them after the change has run. It can miss (R2). */
 export interface LockCheck {
   /** P15: the local run lacks a lock and will be repeated, so it can skip work that needs none. */
   readonly isMissingSome?: boolean
@@ -28,6 +28,9 @@ export interface LockCheck {
   readonly isChecking: boolean
   /** With `isMomentary`, the change only has to wait for the lock's holders, and need not keep the lock. */
   require(request: LockRequest, isMomentary?: boolean): void
+  /** For a local run: whether its transaction has the lock, and whether another has a conflicting one. */
+  holds?(request: LockRequest): boolean
+  isBlocked?(request: LockRequest): boolean
   /** L2: whether an escalation has made all row locks of the keyspace unnecessary. */
   coversRows?(keyspace: TableKeyspace): boolean
   /** F14: a local run takes these locks unless it would have to wait for any of them. */

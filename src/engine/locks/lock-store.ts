@@ -6,6 +6,7 @@
  * state. Nothing may therefore depend on the order of a Map. Lists have a canonical order, and holders are sorted.
  */
 
+import { must } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -23,6 +24,7 @@ import {
   type LockResult,
   type LockScope,
   type LockStatus,
+  type StoredLockSet,
 } from './lock-view.ts'
 
 /** What the limits count for a holder, and for a grant or waiting request besides its name. */
@@ -36,6 +38,8 @@ export interface StoredClaim extends LockClaim {
   readonly lock: StoredLock
   /** While it waits: lower ranks come first in the queue. */
   readonly rank: number
+  /** O16: it stands for a stored lock, for as long as the name has a queue. */
+  isCopy: boolean
   /** False once it has been removed. */
   isCounted: boolean
 }
@@ -53,6 +57,7 @@ export interface StoredHolder extends HolderRecord {
   result: LockResult
   transactionId: number
   grants: StoredClaim[]
+  stored: StoredLockSet | null
   waiting: StoredClaim | null
   waitingSinceMs: number
   /** The number of its grants and waiting requests, and their size. */
@@ -74,6 +79,9 @@ export class LockStore {
   readonly #accountBytes = new Map<string, number>()
   readonly totals = { holders: 0, claims: 0, waiters: 0, bytes: 0, limitedBytes: 0 }
   readonly transactionIds = new Set<number>()
+  /** The holders that have stored locks, sorted. */
+  storing: readonly StoredHolder[] = []
+  #lastSetNumber = 0
   /** It never decreases, not even in a rollback. */
   exclusiveObjectGrants = 0
   /** Reverts the changes since commit(), oldest first. */
@@ -118,6 +126,7 @@ export class LockStore {
       result: NO_RESULT,
       transactionId: 0,
       grants: [],
+      stored: null,
       waiting: null,
       waitingSinceMs: 0,
       claims: 0,
@@ -159,9 +168,28 @@ export class LockStore {
     if (id !== 0) this.transactionIds.add(id)
   }
 
+  takeSetNumber(): number {
+    this.#undo.push(() => this.#lastSetNumber--)
+    return ++this.#lastSetNumber
+  }
+
+  setStored(holder: StoredHolder, set: StoredLockSet | null): void {
+    const { storing } = this
+    const { stored } = holder
+    holder.stored = set
+    if (set === null) this.storing = storing.filter((other) => other !== holder)
+    else if (stored === null) this.storing = [...storing, holder].sort(compareHolders)
+    this.#undo.push(() => {
+      holder.stored = stored
+      this.storing = storing
+    })
+  }
+
   /** `known` is what lock() returns for the request. */
-  grantAtOnce(holder: StoredHolder, request: LockClaim, known: StoredLock | null): void {
-    this.#addGrant(this.#claim(holder, known ?? this.#create(request.name), request, 0))
+  grantAtOnce(holder: StoredHolder, request: LockClaim, known: StoredLock | null, isCopy = false): void {
+    const claim = this.#claim(holder, known ?? this.#create(request.name), request, 0)
+    claim.isCopy = isCopy
+    this.#addGrant(claim)
   }
 
   /** Adds a request to the queue of its lock. */
@@ -185,14 +213,17 @@ export class LockStore {
   /** Removes the holders' waiting requests and the grants that `isReleased` selects. Returns the locks that had any. */
   remove(
     holders: readonly StoredHolder[],
-    isReleased: (grant: LockClaim) => boolean,
+    isReleased: (grant: StoredClaim) => boolean,
     meter: Meter,
+    keepsWaiting = false,
   ): Set<StoredLock> {
     const removed: StoredClaim[] = []
     for (const holder of holders) {
       const { waiting, grants } = holder
-      if (waiting !== null) removed.push(waiting)
-      this.#setWaiting(holder, null)
+      if (waiting !== null && !keepsWaiting) {
+        removed.push(waiting)
+        this.#setWaiting(holder, null)
+      }
       holder.grants = []
       for (const grant of grants) (isReleased(grant) ? removed : holder.grants).push(grant)
       this.#undo.push(() => {
@@ -227,16 +258,19 @@ export class LockStore {
     for (let undo = this.#undo.pop(); undo !== undefined; undo = this.#undo.pop()) undo()
   }
 
-  save(writer: ByteWriter, hasTransactionIds = true): void {
+  save(writer: ByteWriter, hasTransactionIds = true, hasStoredLocks = true): void {
     writer.list(this.leases(), ({ session, renewedMs }) => {
       writer.u64(session)
       writer.u64(renewedMs)
       writer.list(this.holders(session), (holder) => saveHolder(writer, holder, hasTransactionIds))
     })
+    if (!hasStoredLocks) return
+    writer.u64(this.#lastSetNumber)
+    writer.list(this.storing, (holder) => saveStored(writer, holder))
   }
 
   /** `reader` is null if the saved state predates the lock table. */
-  load(reader: ByteReader | null, hasTransactionIds = true): void {
+  load(reader: ByteReader | null, hasTransactionIds = true, hasStoredLocks = true): void {
     for (const map of [this.#locks, this.#sessions, this.#accountBytes, this.transactionIds]) map.clear()
     Object.assign(this.totals, { holders: 0, claims: 0, waiters: 0, bytes: 0, limitedBytes: 0 })
     reader?.list(() => {
@@ -245,7 +279,24 @@ export class LockStore {
       this.renew(session, renewedMs)
     })
     for (const { queue } of this.#locks.values()) queue.sort((a, b) => a.rank - b.rank)
+    this.#lastSetNumber = reader !== null && hasStoredLocks ? reader.u64() : 0
+    this.storing = reader !== null && hasStoredLocks ? reader.list(() => this.#loadStored(reader)) : []
     this.commit()
+  }
+
+  #loadStored(reader: ByteReader): StoredHolder {
+    const holder = must(this.holder(reader.u64(), reader.u64()), 'holder of stored locks')
+    holder.stored = {
+      prefix: reader.byteString(),
+      firstCommand: reader.u64(),
+      lastCommand: reader.u64(),
+      voided: reader.list(() => [reader.u64(), reader.u64()] as const),
+      spans: new Map(
+        reader.list(() => [reader.u64(), { low: reader.byteString(), high: reader.byteString() }] as const),
+      ),
+    }
+    for (const grant of holder.grants) grant.isCopy = reader.u8() === 1
+    return holder
   }
 
   #loadHolder(reader: ByteReader, session: number, hasTransactionId: boolean): void {
@@ -289,7 +340,17 @@ export class LockStore {
     { mode, scope, command }: LockClaim,
     rank: number,
   ): StoredClaim {
-    const claim = { name: lock.name, mode, scope, command, holder, lock, rank, isCounted: false }
+    const claim = {
+      name: lock.name,
+      mode,
+      scope,
+      command,
+      holder,
+      lock,
+      rank,
+      isCopy: false,
+      isCounted: false,
+    }
     this.#count(claim, 1)
     this.#undo.push(() => this.#count(claim, -1))
     return claim
@@ -429,6 +490,25 @@ function saveHolder(writer: ByteWriter, holder: StoredHolder, hasTransactionId: 
   writer.u64(holder.waitingSinceMs)
   writer.u64(waiting.rank)
   saveClaim(writer, waiting)
+}
+
+function saveStored(writer: ByteWriter, { session, number, stored, grants }: StoredHolder): void {
+  const { prefix, firstCommand, lastCommand, voided, spans } = stored as StoredLockSet
+  writer.u64(session)
+  writer.u64(number)
+  writer.byteString(prefix)
+  writer.u64(firstCommand)
+  writer.u64(lastCommand)
+  writer.list(voided, ([from, to]) => {
+    writer.u64(from)
+    writer.u64(to)
+  })
+  writer.list([...spans], ([id, { low, high }]) => {
+    writer.u64(id)
+    writer.byteString(low)
+    writer.byteString(high)
+  })
+  for (const { isCopy } of grants) writer.u8(isCopy ? 1 : 0)
 }
 
 function saveClaim(writer: ByteWriter, claim: LockClaim): void {

@@ -148,6 +148,7 @@ test('P13: a holder, an account and the cluster have limits, and users cannot fi
 
 test('O16: a full table has room for small holders, for users and for one overdraft, and stays bounded', () => {
   const locks = new LockTableDriver()
+  locks.growthRefused = true
   const fill = (holder: number, account = ''): string | undefined =>
     locks.lock(holder, rows(1_300, `${holder}`.padEnd(4_000)), { account, isLimited: account !== '' })?.status
   assert.deepEqual(

@@ -5,6 +5,8 @@
  * - No two holders have conflicting grants.
  * - A request waits only while a conflicting grant or an earlier conflicting request exists, so no wake-up is lost.
  * - The wait graph has no cycle (P16), and a holder waits for at most one request.
+ * - Exactly while a name has a queue, each stored lock on it has a copy among the grants (O16). Waking a request and
+ *   searching for a deadlock therefore read nothing from the store.
  *
  * The limits bound the table, and every operation takes time in proportion to the part of it that it touches. A release
  * therefore needs no limit of its own.
@@ -12,6 +14,7 @@
 
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { EffectsStage } from '../effects/effects.ts'
@@ -20,7 +23,14 @@ import { BusyPeriod } from './busy-period.ts'
 import { DeadlockSearch } from './deadlock-search.ts'
 import type { LockOrder, LockRelease } from './lock-codec.ts'
 import { LockLimits } from './lock-limits.ts'
-import { LOCK_KINDS, type LockMode, type LockRequest, modesConflict, ownerLockOf } from './lock-request.ts'
+import {
+  LOCK_KINDS,
+  type LockMode,
+  type LockRequest,
+  modeCovers,
+  modesConflict,
+  ownerLockOf,
+} from './lock-request.ts'
 import {
   compareHolders,
   hasGrant,
@@ -40,6 +50,7 @@ import {
   type LockStats,
   type LocksView,
 } from './lock-view.ts'
+import { type LockStorage, NO_STORED_GRANTS, type StoredGrant, StoredLocks } from './stored-locks.ts'
 
 /** Meter charges: for a request or a change, and for looking at one grant or waiting request. */
 const CLAIM_COST = 3_000
@@ -59,6 +70,8 @@ const DONE: Outcome = { status: 'done', cycle: [] }
 export class LockTable implements LocksView {
   readonly store = new LockStore()
   readonly busy = new BusyPeriod()
+  readonly stored: StoredLocks
+  readonly #storage: LockStorage
   readonly #meter: Meter
   readonly #clusterVersion: () => number
   readonly #limits: LockLimits
@@ -71,8 +84,11 @@ export class LockTable implements LocksView {
     meter: Meter,
     effects: Pick<EffectsStage, 'holder'>,
     clusterVersion: () => number,
+    storage: LockStorage,
     onOwnerReleased?: (name: ByteString) => void,
   ) {
+    this.stored = new StoredLocks(this.store, storage, meter)
+    this.#storage = storage
     this.#limits = new LockLimits(this.store, () => clusterVersion() >= LARGE_COMMITS_LEVEL)
     this.#onOwnerReleased = onOwnerReleased
     this.#meter = meter
@@ -89,6 +105,14 @@ export class LockTable implements LocksView {
 
   get hasOwnerLocks(): boolean {
     return this.#clusterVersion() >= LAYERS_LEVEL
+  }
+
+  get hasStoredLocks(): boolean {
+    return this.store.storing.length > 0
+  }
+
+  get canStore(): boolean {
+    return this.#clusterVersion() >= RELEASE_19_LEVEL && !this.#storage.growthRefused
   }
 
   get exclusiveObjectGrants(): number {
@@ -150,21 +174,29 @@ export class LockTable implements LocksView {
     if (holder.waiting !== null) this.#free([holder], () => false)
     let outcome = DONE
     let index = 0
-    for (let granted = 0; index < requests.length && granted < order.wanted; index++) {
-      const { name, mode } = requests[index] as LockRequest
-      const taken = this.take(holder, { name, mode, scope, command }, policy === 'wait', stampMs)
-      if (taken === DONE) granted++
-      else if (taken.status !== 'busy' || policy !== 'skip') {
-        outcome = taken
-        break
+    try {
+      for (let granted = 0; index < requests.length && granted < order.wanted; index++) {
+        const { name, mode } = requests[index] as LockRequest
+        const taken = this.take(holder, { name, mode, scope, command }, policy, stampMs)
+        if (taken === DONE) granted++
+        else if (taken.status !== 'busy' || policy !== 'skip') {
+          outcome = taken
+          break
+        }
       }
+    } catch (thrown) {
+      this.stored.prefetch(requests.slice(index))
+      throw thrown
     }
     this.store.setResult(holder, { command, status: outcome.status, index, cycle: outcome.cycle })
   }
 
   release(holder: StoredHolder, command: number, release: LockRelease): void {
     if (release.kind === 'end') return this.end([holder])
-    this.#free([holder], releasedBy(release))
+    if (release.kind === 'unneeded' && holder.stored !== null) this.stored.remove(holder, release.requests)
+    const keepsStored = release.kind === 'transaction' && !this.stored.release(holder, release.from, command)
+    const isReleased = releasedBy(release)
+    this.#free([holder], keepsStored ? (grant) => !grant.isCopy && isReleased(grant) : isReleased)
     if (release.kind === 'transaction' && release.from === 0) this.store.setTransactionId(holder, 0)
     this.complete(holder, command)
   }
@@ -203,6 +235,7 @@ export class LockTable implements LocksView {
   end(holders: readonly StoredHolder[]): void {
     this.#free(holders, () => true)
     for (const holder of holders) {
+      this.stored.release(holder, 0, 0)
       this.store.removeHolder(holder)
       this.#effects.holder(holder)
     }
@@ -215,11 +248,16 @@ export class LockTable implements LocksView {
       this.end(this.holders(session))
   }
 
-  /** Like conflicts(), with a charge. */
-  check({ name, mode }: LockRequest, holder: HolderId | null, lock = this.store.lock(name)): boolean {
+  /** Like conflicts(), with a charge and with the stored locks. It can miss. */
+  check(
+    { name, mode }: LockRequest,
+    holder: HolderId | null,
+    lock = this.store.lock(name),
+    stored = this.stored.on(name),
+  ): boolean {
     const grants = grantsToCheck(lock, mode)
     this.#meter.charge(STEP_COST * (2 + grants.length) + name.length)
-    return anyBlocks(grants, mode, holder)
+    return anyBlocks(grants, mode, holder) || anyBlocks(stored, mode, holder)
   }
 
   commit(): void {
@@ -234,23 +272,52 @@ export class LockTable implements LocksView {
 
   // --- The rules ---
 
-  take(holder: StoredHolder, request: LockClaim, mayWait: boolean, stampMs: number): Outcome {
+  take(holder: StoredHolder, request: LockClaim, policy: LockOrder['policy'], stampMs: number): Outcome {
     const lock = this.store.lock(request.name)
+    const hasQueue = lock !== null && lock.queue.length > 0
+    const stored = hasQueue ? NO_STORED_GRANTS : this.stored.on(request.name)
     this.#meter.charge(CLAIM_COST + STEP_COST * (lock?.queue.length ?? 0))
-    const hasConflict = this.check(request, holder, lock)
+    const hasConflict = this.check(request, holder, lock, stored)
     if (hasGrant(lock, holder, request.mode, request.scope)) return DONE
+    if (request.scope === 'transaction' && anyCovers(stored, request.mode, holder)) return DONE
     const isFirst = lock !== null && this.goesFirst(holder, lock)
     const isBlocked =
       hasConflict || (!isFirst && lock !== null && anyBlocks(lock.queue, request.mode, holder))
-    if (isBlocked && !mayWait) return { status: 'busy', cycle: [] }
-    const limit = this.#limits.exceededBy(holder, request)
+    if (isBlocked && (policy === 'nowait' || policy === 'skip')) return { status: 'busy', cycle: [] }
+    const canStore = request.scope === 'transaction' && !holder.client.isLimited && this.canStore
+    const isStorable = canStore && !isBlocked && !hasQueue && request.name[0] === LOCK_KINDS.row
+    if (
+      isStorable &&
+      (policy === 'store' || holder.stored !== null || !this.#limits.hasRoomFor(holder, request))
+    ) {
+      this.stored.add(holder, request, stored)
+      return DONE
+    }
+    const limit = this.#limits.exceededBy(holder, request, canStore)
     if (limit !== null) return { status: limit, cycle: [] }
     if (!isBlocked) {
       this.store.grantAtOnce(holder, request, lock)
       return DONE
     }
+    this.copyStored(stored)
     this.store.enqueue(holder, request, isFirst, stampMs)
     return this.resolveDeadlocks(holder)
+  }
+
+  /** Also those that do not conflict with the first request, because later ones may. No limit can refuse them. */
+  copyStored(stored: readonly StoredGrant[]): void {
+    for (const grant of stored) {
+      this.#meter.charge(CLAIM_COST)
+      this.store.grantAtOnce(grant.holder, grant, this.store.lock(grant.name), true)
+    }
+  }
+
+  #dropCopies(lock: StoredLock): void {
+    if (lock.queue.length > 0 || !this.hasStoredLocks) return
+    const holders = [...new Set(lock.grants.filter(({ isCopy }) => isCopy).map(({ holder }) => holder))]
+    if (holders.length === 0) return
+    for (const { claims } of holders) this.#meter.charge(CLAIM_COST + claims * STEP_COST)
+    this.store.remove(holders, (grant) => grant.isCopy && grant.lock === lock, this.#meter, true)
   }
 
   /** The waiting requests may be waiting for this very holder, so queueing behind them would be a deadlock. */
@@ -274,6 +341,7 @@ export class LockTable implements LocksView {
       }
       steps += sizeOf(jumper.lock)
       this.#wake(jumper.lock, [jumper])
+      this.#dropCopies(jumper.lock)
     }
     return DONE
   }
@@ -315,11 +383,12 @@ export class LockTable implements LocksView {
     return { status, cycle: cycle.slice(0, REPORTED_HOLDERS).map((each) => each.holder.client.processId) }
   }
 
-  #free(holders: readonly StoredHolder[], isReleased: (grant: LockClaim) => boolean): void {
+  #free(holders: readonly StoredHolder[], isReleased: (grant: StoredClaim) => boolean): void {
     for (const { claims } of holders) this.#meter.charge(CLAIM_COST + claims * STEP_COST)
     for (const lock of this.store.remove(holders, isReleased, this.#meter)) {
       this.#meter.charge(CLAIM_COST + sizeOf(lock) * STEP_COST)
       if (lock.queue.length > 0) this.grantWaiters(lock)
+      this.#dropCopies(lock)
       if (OWNING_KINDS.includes(lock.name[0])) this.#onOwnerReleased?.(lock.name)
     }
   }
@@ -336,12 +405,17 @@ function grantsToCheck(lock: StoredLock | null, mode: LockMode): readonly Stored
   return isWeakest && grants[0]?.holder !== grants.at(-1)?.holder ? NO_CLAIMS : grants
 }
 
-function anyBlocks(claims: readonly StoredClaim[], mode: LockMode, holder: HolderId | null): boolean {
+export function anyBlocks(claims: readonly StoredGrant[], mode: LockMode, holder: HolderId | null): boolean {
   for (const claim of claims) if (blocks(claim, mode, holder)) return true
   return false
 }
 
-function blocks(claim: StoredClaim, mode: LockMode, holder: HolderId | null): boolean {
+export function anyCovers(grants: readonly StoredGrant[], mode: LockMode, holder: HolderId): boolean {
+  for (const grant of grants) if (grant.holder === holder && modeCovers(grant.mode, mode)) return true
+  return false
+}
+
+function blocks(claim: StoredGrant, mode: LockMode, holder: HolderId | null): boolean {
   return (holder === null || compareHolders(claim.holder, holder) !== 0) && modesConflict(mode, claim.mode)
 }
 

@@ -1,5 +1,6 @@
 /** The read-only view of the lock table (P13), from which gateway nodes learn what their commands did (P18). */
 
+import type { ByteString } from '../../lib/bytes.ts'
 import type { BusyPeriod } from './busy-period.ts'
 import type { LockRequest } from './lock-request.ts'
 
@@ -50,6 +51,19 @@ export interface LockClaim extends LockRequest {
   readonly command: number
 }
 
+/** O16: what memory has of a transaction's stored locks. */
+export interface StoredLockSet {
+  /** That of their storage keys. */
+  readonly prefix: ByteString
+  /** No lock has a command number outside these. */
+  readonly firstCommand: number
+  readonly lastCommand: number
+  /** The ranges of command numbers, with both ends, whose locks a rollback has released. */
+  readonly voided: readonly (readonly [from: number, to: number])[]
+  /** The lowest and highest name in each part of a table. A name outside them needs no read. */
+  readonly spans: Map<number, { low: ByteString; high: ByteString }>
+}
+
 /** A holder as it is now. Applying a command changes it in place. */
 export interface HolderRecord extends HolderId {
   /** Its gateway node. */
@@ -60,6 +74,7 @@ export interface HolderRecord extends HolderId {
   readonly transactionId: number
   /** In the order in which they were granted. */
   readonly grants: readonly LockClaim[]
+  readonly stored: StoredLockSet | null
   readonly waiting: LockClaim | null
   /** What it counts toward the limits. */
   readonly bytes: number
@@ -88,6 +103,10 @@ export interface LocksView {
   readonly stats: LockStats
   /** L3: whether the cluster version has the locks of owners. */
   readonly hasOwnerLocks: boolean
+  /** O16: whether any holder has stored locks, which holds() and conflicts() do not see. */
+  readonly hasStoredLocks: boolean
+  /** O16: whether row locks can be stored at present. */
+  readonly canStore: boolean
   /** How often this replica has granted the exclusive lock of a schema object. It is not replicated. */
   readonly exclusiveObjectGrants: number
   /** D21: the ids of the holders' transactions, in no particular order. */

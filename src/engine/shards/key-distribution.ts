@@ -98,6 +98,8 @@ const SYSTEM_RULES: Readonly<Record<string, KeyRule>> = {
   // The replication log.
   '\x61': staysInMetaGroup,
   '\x62': staysInMetaGroup,
+  // Stored locks. The restore has ended their holders.
+  '\x63': dropped,
 }
 const SYSTEM_KINDS = Object.entries(SYSTEM_RULES).map(([kind, rule]) => ({ prefix: SYSTEM + kind, rule }))
 

@@ -1,7 +1,7 @@
 /**
- * Lock escalation (O16): a holder that would have too many row locks takes the exclusive locks of their tables instead,
- * or in a USER table that of the owner's rows (L3). It keeps the row locks that it has, because a rollback to a
- * savepoint may release the table lock but not those.
+ * Lock escalation (O16): the exclusive lock of a table instead of row locks, or in a USER table that of the owner's
+ * rows (L3). It is the fallback of a holder that cannot store its locks, and of a large statement that has lost a
+ * deadlock. The holder keeps its row locks, because a rollback to a savepoint may release the table lock but not those.
  */
 
 import type { Actor } from '../../api/actor.ts'
@@ -24,11 +24,15 @@ import { isDeadlock, sqlError } from './lock-failures.ts'
 
 /** The share of its limits at which a holder escalates. The margin is for the locks that are not on its own rows. */
 const THRESHOLD = 1.05
-/** A table with a lower share of the holder's limits, such as a parent, is locked only when the headroom runs out. */
-const MINOR_SHARE = 0.05
+/** A table that is only referenced is locked when the headroom runs out. */
+const PARENTS_THRESHOLD = HOLDER_HEADROOM - 0.05
+
+type EscalatingCaller = { readonly actor: Actor; readonly control: RunControl }
 
 interface EscalatingHolder {
   readonly group: Group
+  readonly canStore: boolean
+  readonly lastStoringCommand: number
   holds(request: LockRequest): boolean
   isBlocked(request: LockRequest): boolean
 }
@@ -37,8 +41,10 @@ interface EscalatingHolder {
 export type Locking = Pauses<StatementError | null>
 
 export class LockEscalation {
-  /** The table locks or the overdraft that the last request lost to a deadlock. Locking this list retries it. */
+  /** The locks that would have avoided the deadlock of the last request. Locking this list is an escalation. */
   contested: readonly LockRequest[] = []
+  /** They replace stored locks, and are of use only to the statement that has stored those. */
+  areForStored = false
   readonly #holder: EscalatingHolder
   #hasEscalated = false
   #wanted: readonly LockRequest[] = []
@@ -69,6 +75,17 @@ export class LockEscalation {
     return this.#wanted
   }
 
+  /** Among small writers of its rows, a large statement would lose a deadlock on every run. */
+  noteDeadlock({ actor, control }: EscalatingCaller, lost: LockRequest): void {
+    const table = this.#tableOf(lost)
+    if (table === null || this.#holder.lastStoringCommand === 0) return
+    const { definitions } = this.#holder.group.state.tables
+    const written = control.statement.relations.filter(({ use }) => use === 'write to')
+    const tables = written.map(({ relation }) => definitions.tableByOid(relation.oid ?? 0))
+    this.contested = this.#locksOf(actor, [table, ...tables])
+    this.areForStored = true
+  }
+
   /** The holder has no locks left. */
   reset(): void {
     this.#hasEscalated = false
@@ -76,7 +93,7 @@ export class LockEscalation {
 
   /** Passes the requests to `take`, or first the table locks that replace some of them and then the rest. */
   *lock(
-    { actor, control }: { readonly actor: Actor; readonly control: RunControl },
+    { actor, control }: EscalatingCaller,
     record: HolderRecord | null,
     requests: readonly LockRequest[],
     mayWait: boolean,
@@ -84,7 +101,8 @@ export class LockEscalation {
   ): Locking {
     const isRetry = requests === this.contested
     if (this.contested.length > 0) this.contested = []
-    const tables = isRetry || requests === this.#wanted ? requests : this.#choose(actor, record, requests)
+    this.areForStored = false
+    const tables = isRetry || requests === this.#wanted ? requests : this.#replacing(actor, record, requests)
     if (tables.length === 0) return yield* take(requests)
     if (mayWait && this.#invitesDeadlock(record, tables) && control.statement.mayYieldLocks?.()) {
       this.contested = tables
@@ -98,41 +116,35 @@ export class LockEscalation {
 
   /** A writer that the holder waits for would lose a deadlock as soon as it needed one of the holder's rows. */
   #invitesDeadlock(record: HolderRecord | null, tables: readonly LockRequest[]): boolean {
-    const hasRows = record?.grants.some((lock) => tableIdOf(lock) !== null) === true
+    const hasRows =
+      record !== null && (record.stored !== null || record.grants.some((lock) => tableIdOf(lock) !== null))
     return hasRows && tables.some((lock) => this.#holder.isBlocked(lock))
   }
 
-  /**
-   * Picks tables until the rest fits: those with the most locks first, but those that are only referenced last, because
-   * their locks block the writers of other tables too. All holders lock them in the same order.
-   */
-  #choose(
+  /** The table locks that replace too many row locks. Those of parents block the writers of other tables too. */
+  #replacing(
     actor: Actor,
     record: HolderRecord | null,
     requests: readonly LockRequest[],
   ): readonly LockRequest[] {
-    const { grants = [], bytes = 0 } = record ?? {}
-    const shareWith = (more: readonly LockRequest[]): number => shareOf(more, grants.length, bytes)
-    if (shareWith(requests) <= THRESHOLD || !hasServiceLimits(actor)) return []
-    const all = [...grants, ...requests]
-    const candidates = [...new Set(requests.map((request) => this.#tableOf(request)))]
-      .filter(
-        (table): table is TableDefinition => table !== null && mayEscalate(actor, this.#holder.group, table),
+    if (this.#holder.canStore || !hasServiceLimits(actor)) return []
+    if (shareOf(requests, record) <= THRESHOLD) return []
+    const parents = requests.filter(({ mode }) => mode === 'key share')
+    const keepsParents = shareOf(parents, record) <= PARENTS_THRESHOLD
+    const replaced = keepsParents ? requests.filter(({ mode }) => mode !== 'key share') : requests
+    return this.#locksOf(
+      actor,
+      replaced.map((request) => this.#tableOf(request)),
+    )
+  }
+
+  /** All holders take them in the same order. */
+  #locksOf(actor: Actor, tables: readonly (TableDefinition | null)[]): readonly LockRequest[] {
+    return [...new Set(tables)]
+      .flatMap((table) =>
+        table && mayEscalate(actor, this.#holder.group, table) ? keyspaceLock(table, actor.owner) : [],
       )
-      .map((table) => {
-        const locks = all.filter((lock) => tableIdOf(lock) === table.id)
-        const isWritten = shareOf(locks.filter(({ mode }) => mode !== 'key share')) >= MINOR_SHARE
-        return { table, share: shareOf(locks), isWritten }
-      })
-      .sort((a, b) => Number(b.isWritten) - Number(a.isWritten) || b.share - a.share)
-    const chosen: LockRequest[] = []
-    let rest = requests
-    for (const { table, share } of candidates) {
-      if (shareWith(rest) <= (share < MINOR_SHARE ? HOLDER_HEADROOM - MINOR_SHARE : THRESHOLD)) break
-      chosen.push(keyspaceLock(table, actor.owner))
-      rest = rest.filter((lock) => tableIdOf(lock) !== table.id)
-    }
-    return chosen.sort((a, b) => (a.name < b.name ? -1 : 1))
+      .sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
   #tableOf(request: LockRequest): TableDefinition | null {
@@ -148,10 +160,11 @@ function mayEscalate(actor: Actor, { state }: Group, table: TableDefinition): bo
   return hasLock && !stopsBackfill && mayWrite(actor, state.tables.definitions, table)
 }
 
-/** The share of a holder's limits that these locks take, together with `count` others of `bytes` bytes. */
-function shareOf(locks: readonly LockRequest[], count = 0, bytes = 0): number {
+/** The share of its limits that a holder would use with these locks. */
+function shareOf(locks: readonly LockRequest[], record: HolderRecord | null): number {
+  const { grants = [], bytes = 0 } = record ?? {}
   const total = locks.reduce((sum, { name }) => sum + CLAIM_BYTES + name.length, bytes)
-  return Math.max((count + locks.length) / limits.sqlHolderLocks, total / limits.sqlHolderLockBytes)
+  return Math.max((grants.length + locks.length) / limits.sqlHolderLocks, total / limits.sqlHolderLockBytes)
 }
 
 /** Null unless it is a row lock. */

@@ -16,12 +16,15 @@ import { isAtLeast, type SqlRole } from '../../engine/accounts/account.ts'
 import { heldCommand, lockCommand, releaseCommand } from '../../engine/locks/command-builders.ts'
 import {
   HOLDER_ENDED,
+  type LockOrder,
   type LockRelease,
   NO_ROOM_FOR_HOLDER,
   readConflicts,
 } from '../../engine/locks/lock-codec.ts'
 import { type LockRequest, OVERDRAFT_LOCK } from '../../engine/locks/lock-request.ts'
+import { anyBlocks, anyCovers } from '../../engine/locks/lock-table.ts'
 import type { HolderRecord, LockScope } from '../../engine/locks/lock-view.ts'
+import type { StoredLocks } from '../../engine/locks/stored-locks.ts'
 import { must } from '../../lib/assert.ts'
 import type { Scheduler } from '../../lib/scheduler.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -157,16 +160,33 @@ export class Holder implements RegisteredHolder {
     return this.#number === 0 && !this.#isBusy && this.#ended === null
   }
 
-  /** The applied state may still show a lock that is being released, so none counts until that is resolved. */
-  holds(request: LockRequest, scope: LockScope = 'transaction'): boolean {
-    const record = scope === 'transaction' && this.#pendingReleases > 0 ? null : this.#record
-    if (record === null) return false
-    return this.group.state.locks.holds(record, request, scope) || this.escalation.covers(request)
+  /** The number of its last command that may have stored a lock, or 0. */
+  get lastStoringCommand(): number {
+    return this.#record?.stored?.lastCommand ?? 0
   }
 
-  /** Whether another holder has a conflicting grant in the applied state. */
-  isBlocked(request: LockRequest): boolean {
-    return this.#registry.group.state.locks.conflicts(request, this.#record)
+  /** O16: whether it can have any number of row locks. */
+  get canStore(): boolean {
+    return this.group.state.locks.canStore && this.#record?.client.isLimited !== true
+  }
+
+  /**
+   * The applied state may still show a lock that is being released, so none counts until that is resolved. Stored locks
+   * count only with `stored`, which can be read only in a local run.
+   */
+  holds(request: LockRequest, scope: LockScope = 'transaction', stored?: StoredLocks): boolean {
+    const record = scope === 'transaction' && this.#pendingReleases > 0 ? null : this.#record
+    if (record === null) return false
+    if (this.group.state.locks.holds(record, request, scope) || this.escalation.covers(request)) return true
+    if (stored === undefined || record.stored === null) return false
+    return anyCovers(stored.on(request.name, false), request.mode, record)
+  }
+
+  /** Whether another holder has a conflicting grant in the applied state. See holds() for `stored`. */
+  isBlocked(request: LockRequest, stored?: StoredLocks): boolean {
+    const record = this.#record
+    if (this.group.state.locks.conflicts(request, record)) return true
+    return stored !== undefined && anyBlocks(stored.on(request.name, false), request.mode, record)
   }
 
   /**
@@ -381,6 +401,7 @@ export class Holder implements RegisteredHolder {
         if (isDeadlock(refusal)) this.escalation.contested = [OVERDRAFT_LOCK]
         return refusal
       }
+      if (status === 'deadlock') this.escalation.noteDeadlock(call, request)
       if (status !== 'queued')
         return sqlError(failureOfResult(record.result, request, group.state.tables.definitions, isLimited))
       const stopped = yield* this.#awaitGrant(call, requests)
@@ -414,12 +435,12 @@ export class Holder implements RegisteredHolder {
     if (this.#number === 0 || isAtLeast(needed, this.#role)) this.#role = needed
     this.#number ||= this.#registry.add(this)
     this.#client = call.options
-    const order = {
+    const order: LockOrder = {
       holder: this.#number,
       command: ++this.#lastCommand,
       client,
       scope,
-      policy,
+      policy: policy === 'wait' && call.control.statement.storesLocks && this.canStore ? 'store' : policy,
       wanted,
       requests,
     }

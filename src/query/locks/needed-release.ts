@@ -13,14 +13,17 @@ export function neededRelease(
   wanted: LockRelease,
   keepsId: boolean,
 ): LockRelease | null {
-  const { grants, waiting, transactionId } = record
+  const { grants, stored, waiting, transactionId } = record
   const isReleased = releasedBy(wanted)
-  if (wanted.kind === 'end' || (!keepsId && grants.every(isReleased))) return { kind: 'end' }
+  const from = wanted.kind === 'transaction' ? wanted.from : Number.POSITIVE_INFINITY
+  const mayEnd = !keepsId && (stored === null || from <= stored.firstCommand)
+  if (wanted.kind === 'end' || (mayEnd && grants.every(isReleased))) return { kind: 'end' }
   const endsId =
-    !keepsId &&
+    mayEnd &&
     transactionId !== 0 &&
     wanted.kind === 'transaction' &&
     grants.every((grant) => grant.scope === 'session' || isReleased(grant))
   if (endsId) return { kind: 'transaction', from: 0 }
-  return waiting !== null || grants.some(isReleased) ? wanted : null
+  const mayFreeStored = stored !== null && (wanted.kind === 'unneeded' || from <= stored.lastCommand)
+  return mayFreeStored || waiting !== null || grants.some(isReleased) ? wanted : null
 }

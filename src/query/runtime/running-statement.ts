@@ -60,6 +60,8 @@ export class RunningStatement {
 
   /** O16: whether the statement has taken locks, and would give them up and start again after a deadlock. */
   mayYieldLocks: (() => boolean) | null = null
+  /** O16: it will have too many row locks for memory. */
+  storesLocks = false
   /** O16: where an attempt began that has ended with a Restart. The next one inherits its locks, and may yield them. */
   restarted: {
     readonly transaction: object
@@ -120,6 +122,7 @@ export class RunningStatement {
   /** Forgets what belongs to one statement of a transaction that shares this object. */
   endQuery(): void {
     this.mayYieldLocks = null
+    this.storesLocks = false
     this.restarted = null
     this.relations = NO_RELATIONS
     this.usedAfterDefault = undefined

@@ -8,7 +8,11 @@ import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { runLeaderJobs } from '../../testing/leader-jobs.ts'
 import { until } from '../../testing/live/live-node.ts'
-import { lowerLimits, lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
+import {
+  lowerLimits,
+  lowerRowLimit,
+  withoutStoredLocks,
+} from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -157,6 +161,7 @@ describe('Q18, P21: overlaps', { timeout: 60_000 }, () => {
       'DELETE FROM t WHERE id = 1',
     )
     context.after(lowerRowLimit())
+    context.after(withoutStoredLocks())
     const large = node.connect()('UPDATE t SET u = 0 WHERE id > 1')
     await until(() =>
       node.executor.engine.locks.holders().some(({ waiting }) => waiting?.mode === 'exclusive'),
@@ -321,6 +326,7 @@ describe('Q18, P21: overlaps', { timeout: 60_000 }, () => {
       'INSERT INTO wide SELECT n, n, 0 FROM generate_series(1, 60) n',
     )
     t.after(lowerLimits({ sqlHolderLocks: 100 }))
+    t.after(withoutStoredLocks())
     const waiting = async (count: number): Promise<void> => {
       while ((await run('SELECT count(*) FROM pg_locks WHERE NOT granted')) !== `${count}`)
         await setImmediate()

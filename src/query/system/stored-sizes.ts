@@ -46,7 +46,8 @@ const SYSTEM_PARTS: readonly (readonly [number, string | null])[] = [
   [0x42, 'other'],
   [0x60, 'large transactions'],
   [0x61, 'replication slots'],
-  [0x63, 'other'],
+  [0x63, 'large transactions'],
+  [0x64, 'other'],
   [0xff, null],
 ]
 

@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { limits } from '../../protocol/limits.ts'
-import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
+import { lowerLimits, withoutStoredLocks } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -90,12 +90,13 @@ test('O16: cascades fire triggers and publish to topics', async () => {
   assert.equal('rows' in messages && messages.rows.length, 66)
 })
 
-test('O16: a holder escalates its largest table, and a savepoint brings back its row locks', async () => {
-  const a = await open('CREATE TABLE other (id int PRIMARY KEY)')
+test('O16: a holder that cannot store its locks escalates, and a savepoint brings back its row locks', async (t) => {
+  t.after(withoutStoredLocks())
+  const a = await open()
   const b = another(a)
   const lock = (id: number): Promise<string> => run(b, `SELECT id FROM t WHERE id = ${id} FOR UPDATE NOWAIT`)
   await run(a, 'BEGIN', "UPDATE t SET v = '' WHERE id <= 100", 'SAVEPOINT s')
-  assert.equal(await run(a, insert(1_000, 90), 'INSERT INTO other VALUES (1)', TABLE_LOCKS), 't')
+  assert.equal(await run(a, insert(1_000, 90), TABLE_LOCKS), 't')
   const blocked = lock(300)
   await untilWaiting(a, 1)
   await run(a, 'ROLLBACK TO s')
@@ -104,7 +105,8 @@ test('O16: a holder escalates its largest table, and a savepoint brings back its
   assert.equal(await run(a, insert(2_000, 200), 'COMMIT'), '')
 })
 
-test('O16: statements that escalate on one table do not deadlock', async () => {
+test('O16: statements that escalate on one table do not deadlock', async (t) => {
+  t.after(withoutStoredLocks())
   const a = await open('BEGIN', insert(0, 1))
   const updates = [0, 1, 2].map((part) =>
     run(another(a, 2 + part), `UPDATE t SET a = -a, b = -b FROM (VALUES (3)) m (n) WHERE id % n = ${part}`),
@@ -115,7 +117,8 @@ test('O16: statements that escalate on one table do not deadlock', async () => {
   assert.equal(await run(a, 'SELECT count(*) FROM t WHERE a < 0'), '400')
 })
 
-test('O16: a statement that waits to escalate leaves its rows to the other writers', async () => {
+test('O16: a statement that waits to escalate leaves its rows to the other writers', async (t) => {
+  t.after(withoutStoredLocks())
   const a = await open('BEGIN', insert(0, 1))
   const large = run(
     another(a),
@@ -127,7 +130,8 @@ test('O16: a statement that waits to escalate leaves its rows to the other write
   assert.equal(await run(a, 'SELECT a, v FROM t WHERE id = 1'), '-1,x150')
 })
 
-test('O16: a holder escalates a table that it writes before one that it only references', async () => {
+test('O16: a holder escalates a table that it writes before one that it only references', async (t) => {
+  t.after(withoutStoredLocks())
   const a = await open(
     'CREATE TABLE pair (id int PRIMARY KEY, x int REFERENCES t, y int REFERENCES t, z int REFERENCES t, w int REFERENCES t)',
     'INSERT INTO pair SELECT -generate_series(1, 20)',
@@ -136,7 +140,8 @@ test('O16: a holder escalates a table that it writes before one that it only ref
   assert.equal(await run(a, 'BEGIN', pairs, TABLE_LOCKS), 'pair')
 })
 
-test("O16: a per-user table takes the most rows, and a holder escalates to its owner's rows", async () => {
+test("O16: a per-user table takes the most rows, and a holder escalates to its owner's rows", async (t) => {
+  t.after(withoutStoredLocks())
   const a = await open()
   await a.node.rows("CREATE TABLE own (id INT PRIMARY KEY, a INT UNIQUE) WITH (TYPE = 'USER')")
   assert.equal(await run(a, 'BEGIN', 'INSERT INTO own SELECT generate_series(1, 200)', TABLE_LOCKS), '')
@@ -144,7 +149,22 @@ test("O16: a per-user table takes the most rows, and a holder escalates to its o
   assert.equal(await run(a, 'BEGIN', 'UPDATE own SET a = -id', 'COMMIT', 'SELECT min(a) FROM own'), '-200')
 })
 
-test('O16: transactions that fill the lock table take turns, and all commit', async (t) => {
+test('O16: transactions that fill the lock table store their locks, and none waits', async (t) => {
+  t.after(lowerLimits({ sqlLockTableBytes: 60_000 }))
+  const a = await open()
+  const sessions = Array.from({ length: 12 }, (_, at) => another(a, 2 + at))
+  for (const [at, session] of sessions.entries())
+    assert.equal(await run(session, 'BEGIN', insert(1_000 + 40 * at, 40)), '')
+  assert.ok(a.node.executor.engine.locks.stats.bytes < 70_000)
+  const duplicate = run(a, 'INSERT INTO t VALUES (0, 1479)')
+  await untilWaiting(a, 1)
+  for (const session of sessions) assert.equal(await run(session, 'COMMIT'), '')
+  assert.equal(await duplicate, '23505')
+  assert.equal(await run(a, 'SELECT count(*) FROM t'), '880')
+})
+
+test('O16: if they cannot, they take turns, and all commit', async (t) => {
+  t.after(withoutStoredLocks())
   t.after(lowerLimits({ sqlLockTableBytes: 60_000 }))
   const a = await open()
   const sessions = Array.from({ length: 12 }, (_, at) => another(a, 2 + at))

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
+import { lowerLimits, withoutStoredLocks } from '../../testing/node-sim/transactions/row-limit.ts'
 import { CountingSession } from '../../testing/queries/counting-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { Transaction } from './state/transaction.ts'
@@ -150,6 +150,7 @@ test('O15: a full lock table does not make a statement lock the key of a wrong p
   const [first, second] = await sessions()
   const { executor } = first.node
   t.after(lowerLimits({ sqlLockTableBytes: 1 }))
+  t.after(withoutStoredLocks())
   const answer = await untilLock(first, INSERT)
   await second.run(INSERT)
   roundTrips(first)

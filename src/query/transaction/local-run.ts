@@ -213,7 +213,7 @@ export class LocalRun<T> {
     const { host } = call.transaction
     const { keptBytes = -1 } = this.#options
     const state = call.transaction.privateState(call.control.statement, call.session.isReplica)
-    const locks = new NeededLocks(this.#holder, state.definitions)
+    const locks = new NeededLocks(this.#holder, state.definitions, base.lockTable.stored)
     const context = new PrivateContext(base, state, locks)
     // The statement has been authorized, and a column's default needs no privilege on its sequence.
     const sequences = new TentativeSequences(

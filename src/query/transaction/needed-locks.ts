@@ -9,6 +9,7 @@ import {
   ownerLockOf,
   rowLock,
 } from '../../engine/locks/lock-request.ts'
+import type { StoredLocks } from '../../engine/locks/stored-locks.ts'
 import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { type TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
@@ -23,10 +24,12 @@ export class NeededLocks implements LockCheck {
   #momentary: Set<ByteString> | null = null
   readonly #holder: Holder
   readonly #definitions: Definitions
+  readonly #stored: StoredLocks
   #hasSkippedWork = false
   #hasWaived = false
 
-  constructor(holder: Holder, definitions: Definitions) {
+  constructor(holder: Holder, definitions: Definitions, stored: StoredLocks) {
+    this.#stored = stored
     this.#holder = holder
     this.#definitions = definitions
   }
@@ -41,10 +44,18 @@ export class NeededLocks implements LockCheck {
     return this.#hasSkippedWork || this.#hasWaived || this.#momentary !== null
   }
 
+  holds(request: LockRequest): boolean {
+    return this.#holder.holds(request, 'transaction', this.#stored)
+  }
+
+  isBlocked(request: LockRequest): boolean {
+    return this.#holder.isBlocked(request, this.#stored)
+  }
+
   removeGranted(): void {
     const requests = this.missing.values()
     this.missing = new Map()
-    for (const request of requests) if (!this.#holder.holds(request)) this.missing.set(request.name, request)
+    for (const request of requests) if (!this.holds(request)) this.missing.set(request.name, request)
   }
 
   require(request: LockRequest, isMomentary = false): void {
@@ -56,7 +67,7 @@ export class NeededLocks implements LockCheck {
     const known = this.missing.get(name)
     if (known !== undefined && modeCovers(known.mode, mode)) return
     if (name.startsWith(LOCK_KINDS.row) && this.#isPrivate(name.slice(1))) return
-    if (this.#holder.holds(request) || (isMomentary && !this.#holder.isBlocked(request))) return
+    if (this.holds(request) || (isMomentary && !this.isBlocked(request))) return
     this.missing.set(name, request)
   }
 
@@ -65,13 +76,12 @@ export class NeededLocks implements LockCheck {
   }
 
   requireIfFree(requests: readonly LockRequest[]): void {
-    if (!requests.some((request) => this.#holder.isBlocked(request)))
+    if (!requests.some((request) => this.isBlocked(request)))
       for (const request of requests) this.require(request)
   }
 
   waiveIfFree(): void {
-    if (this.missing.size === 0 || this.missing.values().some((request) => this.#holder.isBlocked(request)))
-      return
+    if (this.missing.size === 0 || this.missing.values().some((request) => this.isBlocked(request))) return
     this.missing.clear()
     this.#hasWaived = true
   }

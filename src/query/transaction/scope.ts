@@ -86,9 +86,9 @@ function* inOwnTransaction<Result>(
 }
 
 /**
- * O16: a statement whose escalation has met a deadlock, or would invite one, gives up its own locks and starts again
- * with the table lock. A deadlock remains only if earlier statements are part of it. P15: one whose rows may have got
- * other keys starts again with its locks, so that no row can escape it twice.
+ * O16: a large statement that has lost a deadlock, or whose escalation would invite one, gives up its own locks and
+ * starts again with the table lock. A deadlock remains only if earlier statements are part of it. P15: one whose rows
+ * may have got other keys starts again with its locks, so that no row can escape it twice.
  */
 function runYieldingLocks<Result>(
   call: TransactionCall,
@@ -120,7 +120,9 @@ function runYieldingLocks<Result>(
 /** Returns to the mark and takes the contested table locks, or throws `deadlock`. */
 function* escalateFromMark(call: TransactionCall, mark: AttemptMark, deadlock: unknown): Pauses {
   const { holder } = call.session
-  if (!holder?.escalation.contested.length || !(yield* mark.restore())) throw deadlock
+  if (!holder?.escalation.contested.length) throw deadlock
+  const isSmall = holder.escalation.areForStored && holder.lastStoringCommand <= mark.lastCommand
+  if (isSmall || !(yield* mark.restore())) throw deadlock
   yield* lock(holder, call, holder.escalation.contested)
 }
 

@@ -8,7 +8,7 @@ import { Rows } from '../../engine/state/rows.ts'
 import { KeyLookups } from '../../engine/write-plans/key-lookups.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { checkAllTables } from '../../testing/engine/table-invariants.ts'
-import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
+import { lowerLimits, withoutStoredLocks } from '../../testing/node-sim/transactions/row-limit.ts'
 import { intercept } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
@@ -18,6 +18,7 @@ import type { RowList } from '../../testing/queries/sql-node.ts'
 import { Holder } from '../locks/holder.ts'
 import { PausedQueries } from '../runtime/paused-queries.ts'
 import { TableAppender } from '../transaction/table-appender.ts'
+import { RowLocker } from './row-locker.ts'
 
 after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 100, sqlHolderLocks: 200 }))
 
@@ -61,7 +62,76 @@ async function plansOf({ node: { executor } }: LocalSession, work: () => Promise
   return executor.seen.filter(({ command }) => /changerows|deleterows|once$/.test(command.spec.name)).length
 }
 
-test('L2: a statement locks its rows up to the limit, and its table instead of more', async () => {
+test('O16: the stored locks of a large statement block only its rows, until a savepoint releases them', async () => {
+  const [a, b] = await open(
+    insert(1_000, 1_000),
+    'BEGIN',
+    'UPDATE t SET v = 1 WHERE abs(id) BETWEEN 151 AND 300',
+  )
+  const { locks } = a.node.executor.engine
+  const c = new LocalSession(a.node, { processId: 3 })
+  const write = (id: number) => run(b, `INSERT INTO t VALUES (${id}) ON CONFLICT (id) DO UPDATE SET v = 5`)
+  for (const [sql, id] of [
+    ['UPDATE t SET v = 2 WHERE abs(id) <= 150', 150],
+    ['DELETE FROM t WHERE abs(id) <= 150', 1],
+    [insert(301, 500), 500],
+  ] as const) {
+    assert.equal(await run(a, 'SAVEPOINT s', sql, TABLE_LOCKS), '')
+    assert.ok(locks.stats.grants <= 2, `${sql}: ${locks.stats.grants} grants`)
+    assert.equal(await write(1_000), '')
+    const waiter = write(id)
+    await untilWaiting(a)
+    assert.equal(await run(a, 'ROLLBACK TO s'), '')
+    assert.deepEqual(
+      [await waiter, await run(c, 'SELECT FROM t WHERE id = 300 FOR SHARE NOWAIT')],
+      ['', '55P03'],
+      sql,
+    )
+  }
+  assert.equal(await run(a, 'SELECT count(*) FROM (SELECT FROM t FOR UPDATE SKIP LOCKED) s'), '302')
+  assert.equal(await run(b, 'SELECT count(*) FROM (SELECT FROM t FOR KEY SHARE SKIP LOCKED) s'), '0')
+  assert.equal(await run(a, 'COMMIT', 'SELECT sum(v) FROM t'), '165')
+})
+
+test('P15: a large statement reads again only the rows that have changed, unless those are too many', async (t) => {
+  const reads = t.mock.method(RowLocker.prototype, 'lock')
+  for (const [changed, read] of [
+    [5, 6],
+    [60, 300],
+  ] as const) {
+    const [a, b] = await open()
+    await run(
+      b,
+      'BEGIN',
+      `UPDATE t SET v = id % 2 - 1 WHERE id > ${300 - changed}`,
+      'DELETE FROM t WHERE id = 9',
+    )
+    reads.mock.resetCalls()
+    const update = run(a, 'UPDATE t SET v = v + 10 WHERE v >= 0')
+    await untilWaiting(a)
+    assert.deepEqual([await run(b, 'COMMIT'), await update], ['', ''])
+    assert.equal(reads.mock.calls.flatMap(({ arguments: [, keys] }) => keys).length, read)
+    const skipped = Math.ceil(changed / 2)
+    assert.equal(await run(a, 'SELECT count(*), sum(v) FROM t'), `299,${10 * (299 - skipped) - skipped}`)
+  }
+})
+
+test('O16: a large statement that has lost a deadlock runs again under the lock of its table', async () => {
+  const [a, b] = await open('BEGIN')
+  const c = new LocalSession(a.node, { processId: 3 })
+  await run(b, 'BEGIN', 'UPDATE t SET v = 10 WHERE id = 290')
+  await run(c, 'BEGIN', 'UPDATE t SET v = 10 WHERE id = 200')
+  const large = run(a, 'UPDATE t SET v = v + 1', TABLE_LOCKS)
+  await untilWaiting(a)
+  const small = run(b, 'UPDATE t SET v = 10 WHERE id = 1', 'COMMIT')
+  await untilWaiting(a, 2)
+  await run(c, 'COMMIT')
+  assert.deepEqual(await Promise.all([large, small]), ['t', ''])
+  assert.equal(await run(a, 'COMMIT', 'SELECT sum(v) FROM t'), '330')
+})
+
+test('L2: without stored locks, a statement locks its table instead of more rows than the limit', async (t) => {
+  t.after(withoutStoredLocks())
   const [a, b] = await open()
   const { locks } = a.node.executor.engine
   assert.equal(await run(a, 'BEGIN', 'UPDATE t SET v = 1 WHERE id <= 100', TABLE_LOCKS), '')
@@ -83,7 +153,8 @@ test('L2: a statement that turns large sees what others have committed since its
   assert.equal(await run(a, 'SELECT count(*), sum(v) FROM t'), '299,309')
 })
 
-test('L2: large statements on one table take turns', async () => {
+test('L2: without stored locks, large statements on one table take turns', async (t) => {
+  t.after(withoutStoredLocks())
   const [a, b] = await open('BEGIN', insert(0, 0))
   const statements = [
     'UPDATE t SET v = v + 1',

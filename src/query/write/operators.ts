@@ -36,7 +36,7 @@ interface Beginning {
   readonly locksLate?: boolean
   /** It writes in batches from its first row on. */
   readonly isLarge?: boolean
-  /** It has too many rows to lock each, and locks their table before its snapshot. */
+  /** It has too many row locks for memory. If it cannot store them, it locks their table before its snapshot. */
   readonly locksTable?: boolean
 }
 
@@ -67,7 +67,7 @@ function returnsRows({ plan: { write, columns } }: PreparedQuery['prepared']): b
   return write === null || columns.length > 0
 }
 
-/** `locksTable` says that the search of a write plan has found too many rows to lock. */
+/** `locksTable` says that the search of a write plan has found too many rows to lock in memory. */
 export function runOperators(
   deps: QueryDeps,
   given: TransactionCall,

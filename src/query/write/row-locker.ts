@@ -1,7 +1,7 @@
 /** RowLocker (P15): locks the rows that a query write has found in its snapshot, and reads their newest versions. */
 
 import { PROVISIONAL_SEQ } from '../../engine/layers/layer-format.ts'
-import { type LockRequest, modeCovers, rowLock } from '../../engine/locks/lock-request.ts'
+import { type LockCheck, type LockRequest, modeCovers, rowLock } from '../../engine/locks/lock-request.ts'
 import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
@@ -14,6 +14,7 @@ import type { Tuple } from '../../sql/types/value.ts'
 import type { TransactionCall } from '../call.ts'
 import { Restart } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
+import { runLocally } from '../transaction/local-run.ts'
 import { lock } from '../waits.ts'
 import { WRITTEN_ROWS } from './pending-changes.ts'
 import type { StatementRuns } from './statement-runs.ts'
@@ -118,26 +119,39 @@ export class RowLocker {
     const holder = holderOf(call.transaction.host, call.session)
     const isSkipping = wait === 'skip locked'
     // A row that is locked now may be finished by the time the request is applied, and locking it would be in vain.
-    const isWorthTrying = (request: LockRequest): boolean => !isSkipping || !holder.isBlocked(request)
-    let requests = keys
+    const worthTrying = (all: readonly LockRequest[]): Pauses<readonly LockRequest[]> =>
+      this.#ask((locks) => all.filter((request) => !locks.isBlocked?.(request)))
+    let requests: readonly LockRequest[] = keys
       .filter((key) => !hasProvisionalKey(table, key))
       .map((key) => rowLock(key, strength))
-      .filter(isWorthTrying)
+    if (isSkipping) requests = yield* worthTrying(requests)
     if (this.#runs.tableLocks !== null && requests.length > 0) {
       yield* this.#runs.lockTables(requests.slice(0, most))
-      requests = requests.filter(isWorthTrying)
+      if (isSkipping) requests = yield* worthTrying(requests)
     }
     const wanted = isSkipping ? Math.min(most, requests.length) : requests.length
     if (!requests.slice(0, wanted).every((request) => holder.holds(request)))
       yield* this.#runs.request(lock(holder, call, requests, isSkipping ? { skip: wanted } : 'nowait'))
-    const tried: (ByteString | null)[] = []
-    let left = isSkipping ? most : keys.length
-    for (const key of keys) {
-      const isHeld = hasProvisionalKey(table, key) || holder.holds(rowLock(key, strength))
-      tried.push(isHeld ? key : null)
-      if (isHeld && --left === 0) break
-    }
-    return tried
+    if (!isSkipping) return keys
+    return yield* this.#ask((locks) => {
+      const tried: (ByteString | null)[] = []
+      let left = most
+      for (const key of keys) {
+        const isHeld = hasProvisionalKey(table, key) || locks.holds?.(rowLock(key, strength))
+        tried.push(isHeld ? key : null)
+        if (isHeld && --left === 0) break
+      }
+      return tried
+    })
+  }
+
+  /** Stored locks can be read only in a local run, which a poll otherwise does without. */
+  *#ask<T>(question: (locks: Pick<LockCheck, 'holds' | 'isBlocked'>) => T): Pauses<T> {
+    const { call } = this.#runs
+    const holder = holderOf(call.transaction.host, call.session)
+    if (!holder.group.state.locks.hasStoredLocks) return question(holder)
+    const options = { isFresh: true, nowMicros: 0 }
+    return yield* this.#runs.request(runLocally(call, ({ locks }) => question(locks), options))
   }
 }
 

@@ -1,7 +1,7 @@
 /** StatementRuns: the local runs and other requests of one attempt of a query write. Its task waits meanwhile. */
 
 import type { Group } from '../../api/group.ts'
-import { type LockRequest, tableLock } from '../../engine/locks/lock-request.ts'
+import { keyspaceLock, type LockRequest, ownerLockOf, tableLock } from '../../engine/locks/lock-request.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import type { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
@@ -17,6 +17,7 @@ import type { Holder, LockCaller } from '../locks/holder.ts'
 import { Restart } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
+import { holderOf } from '../session/session-holder.ts'
 import { type LocalWork, runLocally } from '../transaction/local-run.ts'
 import type { Transaction } from '../transaction/state/transaction.ts'
 import { checkCanceled, planTables, spillIfDue } from '../transaction/work.ts'
@@ -24,7 +25,7 @@ import { lock, unlessBusy } from '../waits.ts'
 import { ChangeSpace, ROW_BYTES, WRITTEN_ROWS } from './pending-changes.ts'
 
 /** The memory of a key in a set, apart from its bytes. */
-const KEY_BYTES = 80
+export const KEY_BYTES = 80
 
 export type PlanWork<T> = (tables: WritePlanTables, frame: EvalFrame) => T
 
@@ -89,6 +90,20 @@ export class StatementRuns {
     if (this.tableLocks === null) return
     yield* this.request(this.tableLocks.take(this.call, rows))
     this.tableLocks = null
+  }
+
+  /**
+   * L2: locks the rows and unique values of a batch with one command, unless the lock of the whole table covers them.
+   * The transaction must have the table's shared lock. Afterward, the applied state is at least as new as the grants.
+   */
+  *lockRows(table: TableDefinition, requests: readonly LockRequest[]): Pauses {
+    const { call } = this
+    const holder = holderOf(call.transaction.host, call.session)
+    const [first] = requests
+    if (first === undefined || holder.holds(tableLock(table, 'exclusive'))) return
+    const owner = ownerLockOf(first)
+    if (owner !== null && holder.holds(keyspaceLock(table, call.actor.owner))) return
+    yield* this.request(lock(holder, call, owner === null ? requests : [owner, ...requests]))
   }
 
   *run<T>(work: PlanWork<T>, keptBytes?: number): Pauses<T> {

@@ -4,13 +4,14 @@
  */
 
 import type { StatementError } from '../../api/sql.ts'
-import { keyspaceLock, type LockRequest } from '../../engine/locks/lock-request.ts'
+import { keyspaceLock, type LockRequest, rowLock } from '../../engine/locks/lock-request.ts'
 import type {
   CompiledAssignment,
   CompiledInsert,
   DeferredConflict,
 } from '../../engine/write-plans/compiled.ts'
 import { NewRow } from '../../engine/write-plans/new-row.ts'
+import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { KeyedChange, ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { changeRows } from '../../engine/write-plans/run.ts'
 import type { TableRows } from '../../engine/write-plans/table-rows.ts'
@@ -41,6 +42,7 @@ import { Batcher, keptBatchBytes } from '../transaction/batcher.ts'
 import { KEPT_BYTES } from '../transaction/local-run.ts'
 import { isResourceError } from '../transaction/obstacles.ts'
 import { lock } from '../waits.ts'
+import { ChangedKeys } from './changed-keys.ts'
 import {
   type PendingChanges,
   postponeKeys,
@@ -72,11 +74,16 @@ function isDuplicate(thrown: unknown): boolean {
   return DUPLICATE_STATES.includes(thrownFailure(thrown)?.form.state ?? '')
 }
 
-/** L2: takes the lock that replaces all row locks in the table. An insert takes none without a unique key. */
+/**
+ * L2: precedes a write that has too many row locks for memory. If they cannot be stored, or rows move between
+ * partitions, it takes the lock that replaces them all. An insert takes none without a unique key.
+ */
 export function* escalate(call: TransactionCall, table: TableDefinition, verb: string): Pauses {
   if (verb === 'insert' && table.primaryKey.length === 0 && !table.indexes.some(({ isUnique }) => isUnique))
     return
   const holder = holderOf(call.transaction.host, call.session)
+  call.control.statement.storesLocks ||= verb !== 'move'
+  if (verb !== 'move' && holder.canStore) return
   const requests = holder.escalation.requestsFor(call.actor, table, verb === 'move')
   if (requests.length > 0) yield* lock(holder, call, requests)
 }
@@ -104,8 +111,8 @@ export class TransactionWriter {
   readonly #takenOut = new Map<RowOperation, PendingChanges>()
   /** L2: by the id of each table that has too many rows to lock, the verb of its write. Null once it is locked. */
   readonly #escalated = new Map<number, string | null>()
-  /** The tables that the statement writes, with their numbers of changes in its snapshot. */
-  readonly #snapshotChanges = new Map<number, number>()
+  /** By the id of each table that the statement writes. Above read committed, a changed row is an error instead. */
+  readonly #changedKeys = new Map<number, ChangedKeys>()
   /** The most rows that one step was to write. */
   #offeredRows = 0
 
@@ -132,9 +139,8 @@ export class TransactionWriter {
 
   /** The applied state must be that of the snapshot. */
   noteSnapshot(tables: readonly TableDefinition[]): void {
-    const { host, snapshot } = this.#call.transaction
-    if (snapshot === null)
-      for (const { id } of tables) this.#snapshotChanges.set(id, host.group.state.tables.changesOf(id))
+    if (this.#call.transaction.snapshot === null)
+      for (const table of tables) this.#changedKeys.set(table.id, new ChangedKeys(this.runs, table))
   }
 
   /** Makes it large before its first row. `writes` have too many rows to lock. */
@@ -202,7 +208,8 @@ export class TransactionWriter {
 
   #releaseRows(): void {
     const { memory, written } = this.runs
-    memory.resize(this.#locker.heldBytes + written.heldBytes, WRITTEN_ROWS)
+    const changed = this.#changedKeys.values().reduce((sum, { heldBytes }) => sum + heldBytes, 0)
+    memory.resize(this.#locker.heldBytes + written.heldBytes + changed, WRITTEN_ROWS)
   }
 
   close(): void {
@@ -226,9 +233,27 @@ export class TransactionWriter {
     if (table.partitioning !== undefined || this.runs.written.hasNested) return false
     if (transaction.state.writeSet.isPrivate(table.id)) return true
     return (
-      this.#snapshotChanges.get(table.id) === transaction.host.group.state.tables.changesOf(table.id) &&
+      this.#changedKeys.get(table.id)?.isEmpty === true &&
       session.holder?.holds(keyspaceLock(table, actor.owner)) === true
     )
+  }
+
+  *lockBatch(
+    { table, strength, wait, isWritten }: RowMark,
+    keys: readonly ByteString[],
+  ): Pauses<ReadonlySet<ByteString> | null> {
+    const { runs } = this
+    const changed = this.#changedKeys.get(table.id)
+    const isPlain =
+      isWritten && wait === 'wait' && table.partitioning === undefined && !runs.written.hasNested
+    if (!isPlain || !changed?.isKnown || runs.tableLocks !== null) return null
+    yield* this.#escalateIfDue(table)
+    const locked = table.primaryKey.length > 0 ? keys : keys.filter((key) => !hasProvisionalKey(table, key))
+    yield* runs.lockRows(
+      table,
+      locked.map((key) => rowLock(key, strength)),
+    )
+    return yield* changed.read()
   }
 
   hasWritten(key: ByteString): boolean {

@@ -7,10 +7,13 @@ import { type LockRequest, modesConflict } from '../../engine/locks/lock-request
 import { CLAIM_BYTES, HOLDER_BYTES, type StoredHolder } from '../../engine/locks/lock-store.ts'
 import { LockTable } from '../../engine/locks/lock-table.ts'
 import type { HolderClient, HolderRecord, LockResult, LocksView } from '../../engine/locks/lock-view.ts'
+import { Rows } from '../../engine/state/rows.ts'
+import { Work } from '../../engine/state/work.ts'
 import { must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { CostMeter } from '../../protocol/cost-meter.ts'
+import { MapStore } from '../storage/map-store.ts'
 
 type DriverOptions = Partial<Pick<LockOrder, 'scope' | 'policy' | 'wanted'> & HolderClient>
 
@@ -20,11 +23,19 @@ export class LockTableDriver {
   /** The numbers of the holders that were reported as effects. */
   readonly woken: number[] = []
   clusterVersion: number = ENGINE_LEVEL
-  readonly table = new LockTable(
+  growthRefused = false
+  readonly records = new MapStore()
+  readonly rows = new Rows(this.records, new Work(this.meter), this.meter)
+  readonly table: LockTable = new LockTable(
     this.meter,
     { holder: ({ number }) => this.woken.push(number) },
     () => this.clusterVersion,
+    this,
   )
+
+  constructor() {
+    this.rows.begin(true)
+  }
 
   find(number: number): StoredHolder | null {
     return this.table.holder(number % 3, number)
@@ -52,6 +63,16 @@ export class LockTableDriver {
   release(number: number, release: LockRelease = { kind: 'end' }): void {
     const holder = this.holder(number)
     this.table.release(holder, holder.result.command + 1, release)
+  }
+
+  commit(): void {
+    this.rows.commit()
+    this.table.commit()
+  }
+
+  rollBack(): void {
+    this.rows.rollBack()
+    this.table.rollBack()
   }
 
   save(): Buffer {

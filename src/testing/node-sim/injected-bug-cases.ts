@@ -11,6 +11,7 @@ import type { InjectedBugCase } from './injected-bug-seeds.ts'
 import { injectNodeBug, type NodeBug } from './injected-bugs.ts'
 import { SHARD_SCHEDULES } from './injected-shard-cases.ts'
 import { writeDuringMerge } from './layers/merge-writers.ts'
+import { writeAmongRivals } from './layers/rival-writers.ts'
 import {
   addIndexInPhase,
   INSERTS,
@@ -162,6 +163,9 @@ const SUBSCRIBERS: Partial<NodeSimParams> = {
   ...{ memtableBytes: 256 * 1024, memtableLogBytes: 1024 * 1024 },
 }
 const UNAUDITED = /With the trigger on, the changes .*null/
+
+/** A commit notices some of the changes that have passed its locks, and fails with 40001. */
+const RIVALS_FINDING = /Lost update|Broken constraint|Unexpected ERROR 40001/
 
 export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   ...inNodes(WITHOUT_WATCHERS, {
@@ -330,6 +334,12 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     mergeOverwritesWrite: /CHECK DATABASE/,
     blindWritePassesMerge: /CHECK DATABASE/,
     seekWithFinalSeq: /The change log is wrong/,
+  }),
+  ...casesOf((seed) => failureOf(() => writeAmongRivals(seed, ONE_NODE)), {
+    earlierStoredLocksLost: RIVALS_FINDING,
+    writePassesStoredLock: RIVALS_FINDING,
+    storedLockNotCopied: /A writer waits forever/,
+    changeLogNotRead: /Lost update/,
   }),
   ...inScenario(readThroughMerge, {
     provisionalSeqShown: /The merge has changed the rows|precedes an earlier commit/,

@@ -6,6 +6,7 @@ import { ConflictCheck } from '../../engine/locks/conflict-check.ts'
 import { DeadlockSearch } from '../../engine/locks/deadlock-search.ts'
 import { decodeHeld, decodeLockOrder } from '../../engine/locks/lock-codec.ts'
 import { LockTable } from '../../engine/locks/lock-table.ts'
+import { StoredLocks } from '../../engine/locks/stored-locks.ts'
 import { Rows } from '../../engine/state/rows.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import type { TransactionCall } from '../../query/call.ts'
@@ -14,6 +15,7 @@ import { HolderRegistry } from '../../query/locks/holder-registry.ts'
 import { LocalRun } from '../../query/transaction/local-run.ts'
 import type { NeededLocks } from '../../query/transaction/needed-locks.ts'
 import { ReadLog } from '../../query/transaction/state/snapshot.ts'
+import { ChangedKeys } from '../../query/write/changed-keys.ts'
 import { hasOnlyLocks } from '../../replica/durable/lock-entries.ts'
 import { RaftGroup } from '../../replica/raft-group.ts'
 import { Replica } from '../../replica/replica.ts'
@@ -145,6 +147,24 @@ export const lockBugs = {
       }),
     )
   },
+  /** O16: a holder's record has only the names that its last command has stored, so nobody looks for the others. */
+  earlierStoredLocksLost: () =>
+    intercept(StoredLocks.prototype, 'add', ({ original }, holder, claim, found) => {
+      if (holder.stored?.lastCommand !== claim.command) holder.stored?.spans.clear()
+      original(holder, claim, found)
+    }),
+  /** O16: a write without locks is checked only against the locks in memory. */
+  writePassesStoredLock: () =>
+    intercept(LockTable.prototype, 'check', ({ original }, request, holder, lock, stored = []) =>
+      original(request, holder, lock, stored),
+    ),
+  /** O16: a request queues for a stored lock that has no copy among the grants. */
+  storedLockNotCopied: () => patch(LockTable.prototype, 'copyStored', () => () => {}),
+  /** P15: a large statement takes all rows for unchanged. */
+  changeLogNotRead: () =>
+    intercept(ChangedKeys.prototype, 'read', function* ({ original }) {
+      return (yield* original()) && new Set<string>()
+    }),
   /** P17: a serializable commit does not carry what it has read. */
   readsNotValidated: () => patch(ReadLog.prototype, 'toValidate', () => () => []),
   /** P23: the records of a private table are not dropped with its lock. */

@@ -119,6 +119,10 @@ export class TriggerWriter implements RowWriter {
     return this.store.needsLocks(mark)
   }
 
+  lockBatch(mark: RowMark, keys: readonly ByteString[]): Pauses<ReadonlySet<ByteString> | null> {
+    return this.store.lockBatch(mark, keys)
+  }
+
   mayReadAllRows(table: TableDefinition): boolean {
     return this.store.mayReadAllRows(table)
   }

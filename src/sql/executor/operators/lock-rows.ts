@@ -32,7 +32,7 @@ interface Mark extends RowMark {
   readonly seqAt: number
 }
 
-/** A row of the input, and the newest version of its row in each marked table. */
+/** A row of the input, and the newest version of its row in each marked table, unless it is known to be unchanged. */
 interface LockedRow {
   readonly row: Row
   readonly newest: readonly Tuple[]
@@ -95,7 +95,8 @@ class RowLocking {
         continue
       }
       if (writer.isLarge) this.#marks = this.#neededMarks()
-      if (this.#marks.length === 0) {
+      const changed = writer.isLarge && left >= batch.count ? yield* this.#lockBatch(batch) : null
+      if (this.#marks.length === 0 || changed?.size === 0) {
         left -= batch.count
         yield { count: batch.count, columns: positions.map((at) => batch.columns[at] as Column), bytes: 0 }
         continue
@@ -103,7 +104,9 @@ class RowLocking {
       for (let at = 0; at < batch.count;) {
         const most = Math.max(1, Math.min(left, STEP_ROWS, writer.isLarge ? writer.batchRows : STEP_ROWS))
         const candidates = rowsOf(batch, at, Math.min(batch.count, at + most + this.#spare))
-        const { locked, decided } = yield* this.#lock(candidates, most)
+        const { locked, decided } = yield* changed === null
+          ? this.#lock(candidates, most)
+          : this.#readChanged(candidates, changed)
         const rows = yield* this.#rechecked(locked)
         at += decided
         left -= rows.length
@@ -116,6 +119,31 @@ class RowLocking {
         else if (!operator.execution.slice.shouldContinue()) yield 'again'
       }
     }
+  }
+
+  /** Returns the keys of the rows that may have changed, or null if it does not know them. */
+  *#lockBatch({ columns, count }: Batch): Pauses<ReadonlySet<ByteString> | null> {
+    const { writer } = this.#operator.execution
+    const [mark] = this.#marks
+    if (mark === undefined || this.#all.length > 1 || writer?.lockBatch === undefined) return null
+    const keys = (columns[mark.keyAt] as readonly ByteString[]).slice(0, count)
+    const changed = yield* writer.lockBatch(mark, keys)
+    return changed?.size ? new Set(keys.filter((key) => changed.has(key))) : changed
+  }
+
+  /** Like #lock(), after #lockBatch(). */
+  *#readChanged(
+    candidates: readonly Row[],
+    changed: ReadonlySet<ByteString>,
+  ): Pauses<{ locked: readonly LockedRow[]; decided: number }> {
+    const { keyAt } = this.#marks[0] as Mark
+    const isChanged = (row: Row): boolean => changed.has(row[keyAt] as ByteString)
+    const read = yield* this.#lock(candidates.filter(isChanged), candidates.length)
+    const byRow = new Map(read.locked.map((one) => [one.row, one]))
+    const locked = candidates.flatMap((row) =>
+      isChanged(row) ? (byRow.get(row) ?? []) : { row, newest: [] },
+    )
+    return { locked, decided: candidates.length }
   }
 
   /** `decided` is the number of candidates that were locked or dropped. The others have not been tried. */
@@ -148,7 +176,7 @@ class RowLocking {
 
   *#rechecked(locked: readonly LockedRow[]): Pauses<readonly Row[]> {
     const isChanged = ({ row, newest }: LockedRow): boolean =>
-      this.#marks.some(({ seqAt }, i) => row[seqAt] !== newest[i]?.at(SEQ_COLUMN))
+      newest.some((version, i) => row[(this.#marks[i] as Mark).seqAt] !== version.at(SEQ_COLUMN))
     if (!locked.some(isChanged)) return locked.map(({ row }) => row)
     const changed = locked.filter((one) => isChanged(one) && !this.#replaced.has(this.#identityOf(one.row)))
     const replacements = new Map(changed.map(({ row }) => [this.#identityOf(row), [] as Row[]]))

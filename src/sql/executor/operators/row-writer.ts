@@ -64,6 +64,11 @@ export interface RowWriter {
    * returns fewer rows than it was given keys.
    */
   lock(mark: RowMark, keys: readonly ByteString[], most: number): Pauses<readonly (Tuple | null)[]>
+  /**
+   * L2: locks rows of a large statement without reading them. Returns a set that has the keys of those which may have
+   * changed since the snapshot, and need lock(). Null means that all do.
+   */
+  lockBatch?(mark: RowMark, keys: readonly ByteString[]): Pauses<ReadonlySet<ByteString> | null>
   /** Returns the inserted rows and the conflicts for DO UPDATE, in the order given. */
   insert(
     write: RowOperation,

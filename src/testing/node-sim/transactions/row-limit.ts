@@ -1,6 +1,8 @@
 /** Low limits on rows and locks, so that simulated transactions are large (P23, O16) at little cost. */
 
+import { LockTable } from '../../../engine/locks/lock-table.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { patchGetter } from '../../patch.ts'
 
 export const LOW_ROW_LIMIT = 12
 
@@ -21,7 +23,12 @@ export function lowerRowLimit(): () => void {
   return lowerLimits({ sqlChangedRows: LOW_ROW_LIMIT, sqlCommitRows: LOW_ROW_LIMIT })
 }
 
-/** Such a transaction is a large commit instead. It may escalate its locks, and a few of them fill the lock table. */
+/** Holders escalate instead, as on full disks, although they can still write. */
+export function withoutStoredLocks(): () => void {
+  return patchGetter(LockTable.prototype, 'canStore', () => false)
+}
+
+/** Such a transaction is a large commit instead. It may store its locks, and a few of them fill the lock table. */
 export function lowerLockLimits(): () => void {
   return lowerLimits({
     sqlChangedRows: LOW_ROW_LIMIT,

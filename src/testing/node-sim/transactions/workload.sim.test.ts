@@ -1,11 +1,13 @@
 /** Tests of interactive transactions under faults. Longer runs use `npm run tool -- sim --transactions`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { StoredLocks } from '../../../engine/locks/stored-locks.ts'
 import { LockEscalation } from '../../../query/locks/escalation.ts'
 import { extendedTest, sized } from '../../extended.ts'
 import { intercept } from '../../patch.ts'
 import { MANY_SNAPSHOTS, NO_FAULTS, type NodeSimParams, TRANSACTORS } from '../params.ts'
 import { runNodeSeed } from '../simulation.ts'
+import { withoutStoredLocks } from './row-limit.ts'
 
 const MOST_SEEDS = 12
 const CLUSTER: Partial<NodeSimParams> = {
@@ -56,6 +58,7 @@ test('P23: large transactions keep their guarantees among small ones and schema 
 
 test('O16: large commits keep their guarantees when locks escalate and the lock table is full', (t) => {
   let coveredRows = 0
+  t.after(withoutStoredLocks())
   t.after(
     intercept(
       LockEscalation.prototype,
@@ -65,6 +68,12 @@ test('O16: large commits keep their guarantees when locks escalate and the lock 
   )
   const params = { faultyMs: 800, thinkMs: 200, transactorThinkMs: 5, transactionMix: 'loads' } as const
   runUntilSeen(params, ['large commits', 'overdraft waits'], () => coveredRows > 0)
+})
+
+test('O16: and when the locks are stored', (t) => {
+  const stored = t.mock.method(StoredLocks.prototype, 'add')
+  const params = { faultyMs: 800, thinkMs: 200, transactorThinkMs: 5, transactionMix: 'loads' } as const
+  runUntilSeen(params, ['large commits'], () => stored.mock.callCount() > 0)
 })
 
 test('F36: no two bookings of a room overlap, whether they commit in one command or through a layer', () => {
