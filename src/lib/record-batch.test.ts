@@ -15,7 +15,7 @@ type Entry = readonly [key: ByteString, value: string | null]
 /** Few letters make ties, keys that are prefixes of others, and zeros that look like the end of a key. */
 function randomEntries(random: Random, count: number): Entry[] {
   const letters = ['\0', '\xff', '\x01', '\x80', 'a'].slice(0, 1 + random.below(5))
-  const prefixes = ['', 'p'.repeat(random.below(9)), '\0'.repeat(random.below(500))].slice(random.below(3))
+  const prefixes = ['', 'p'.repeat(random.below(9)), '\0'.repeat(random.below(1_500))].slice(random.below(3))
   const longest = 1 + random.below(14)
   const pick = (items: readonly string[]): string => items[random.below(items.length)] as string
   return Array.from({ length: count }, (_, at) => [
@@ -42,7 +42,9 @@ describe('record batches', () => {
   test('have the layout of a record block, and leave no trace of a canceled record', () => {
     const entries = randomEntries(new SeededRandom(1), 200)
     const source = batchOf(entries)
-    const batch = new RecordBatch()
+    const batch = batchOf(entries)
+    batch.clear()
+    batch.cancel()
     for (let at = 0; at < source.count; at++) {
       batch.addFrom(source, at)
       batch.begin()

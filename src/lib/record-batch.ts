@@ -37,9 +37,14 @@ export class RecordBatch {
     return this.bytes.length + this.#offsets.byteLength
   }
 
+  /** A view of the records in the order of their writing, which is a record block if their keys ascend. */
+  get written(): Buffer {
+    return viewOf(this.bytes, 0, this.size)
+  }
+
   /** Keeps the memory, so views of the records become invalid. */
   clear(): void {
-    this.size = this.count = 0
+    this.size = this.count = this.#recordStart = 0
   }
 
   begin(): void {
@@ -66,6 +71,14 @@ export class RecordBatch {
     this.endKey()
     this.view.setInt32(this.#valueStart - 4, 0, true)
     this.#enter(this.#recordStart)
+  }
+
+  /** Appends the bytes [start, end) of `from` to the value that endValue() has just ended. */
+  extendValue(from: DataView, start: number, end: number): void {
+    this.copy(from, start, end)
+    this.count--
+    this.#recordStart = this.#offsets[this.count] as number
+    this.endValue()
   }
 
   /** Adds a whole record. A null value is a deletion. */

@@ -11,7 +11,7 @@ export interface SortedCursor {
   readonly rank: number
 }
 
-export function compareCursors(a: SortedCursor, b: SortedCursor): number {
+function compareCursors(a: SortedCursor, b: SortedCursor): number {
   return compareRanges(a.view, a.keyStart, a.keyEnd, b.view, b.keyStart, b.keyEnd)
 }
 
@@ -22,6 +22,11 @@ export class RecordMerge<Cursor extends SortedCursor> {
   /** Each cursor must be at a record. */
   constructor(cursors: readonly Cursor[]) {
     this.#heap = cursors.toSorted((a, b) => compareCursors(a, b) || a.rank - b.rank)
+  }
+
+  /** The number of cursors that have not ended. */
+  get size(): number {
+    return this.#heap.length
   }
 
   /** The cursor with the lowest key, or undefined at the end. */

@@ -13,8 +13,12 @@ import { atOnce, type LongWork } from './long-work.ts'
 export const SORT_BYTES = 4 * 1024 * 1024
 /** Fewer keys are sorted by insertion. */
 const RADIX_KEYS = 24
+/** Keys that tie for longer are compared by native code, which is faster than so many passes. */
+const RADIX_BYTES = 1_024
 /** A sort yields once its passes have visited this many keys. */
 const STEP_KEYS = 32_768
+/** To sort a key by comparisons takes about as long as this many visits. */
+const COMPARISON_VISITS = 256
 
 /** Reorders `offsets` by their keys. */
 export function sortKeys(view: DataView, offsets: Int32Array): void {
@@ -85,13 +89,18 @@ class RadixSort {
       const depth = tied.pop() as number
       const to = tied.pop() as number
       const from = tied.pop() as number
-      visited += to - from
+      visited += depth > RADIX_BYTES ? COMPARISON_VISITS * (to - from) : to - from
       // A key may have ended within the last word, whose missing bytes were taken as zeros.
       if (to - from < RADIX_KEYS) insertionSort(this.#view, this.#offsets, from, to, Math.max(depth - 4, 0))
+      else if (depth > RADIX_BYTES) this.#compareAll(from, to, depth - 4)
       else if (this.#readWords(from, to, depth)) this.#splitByWords(from, to, depth)
       else this.#splitByLengths(from, to, depth)
     }
     return tied.length > 0
+  }
+
+  #compareAll(from: number, to: number, depth: number): void {
+    this.#offsets.subarray(from, to).sort((a, b) => compareAt(this.#view, a, b, depth))
   }
 
   /** Makes the four bytes at `depth` the digits. Returns false if a key has ended before them. */

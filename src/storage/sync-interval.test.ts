@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { SimDisk } from '../testing/sim/disk.ts'
 import { SimWorld } from '../testing/sim/world.ts'
+import { recordOf } from '../testing/storage/record-of.ts'
 import type { JobDisk } from './disk.ts'
 import { SSTableOutputs } from './lsm/sstable-writer.ts'
 import { logJobs, ZERO_FILL, type ZeroFillSpec } from './wal/preallocate.ts'
@@ -28,7 +29,7 @@ function writeTable(disk: JobDisk): void {
   }
   const outputs = new SSTableOutputs(disk, plan)
   const value = Buffer.alloc(KIB)
-  for (let i = 0; i < BYTES / KIB; i++) outputs.add(String(i).padStart(8, '0'), 1, value)
+  for (let i = 0; i < BYTES / KIB; i++) outputs.add(recordOf(String(i).padStart(8, '0'), 1, value))
   outputs.finish()
 }
 

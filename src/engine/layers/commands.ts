@@ -1,9 +1,9 @@
 /** The commands that stage and merge a layer. The commit between them is in commit-layer.ts. */
 
 import { must } from '../../lib/assert.ts'
-import { type ByteString, copyRange, fromByteString, toByteString } from '../../lib/bytes.ts'
-import { RecordBlockCursor } from '../../lib/record-block.ts'
+import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
 import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
+import { RecordBlockCursor } from '../../lib/record-block.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -14,7 +14,6 @@ import type { CommandContext } from '../context.ts'
 import { LAYERS_LEVEL } from '../history/versions.ts'
 import { layerLock } from '../locks/lock-request.ts'
 import { LAYERS_SESSION } from '../locks/lock-view.ts'
-import type { BulkWrite } from '../state/rows.ts'
 import { blockKey, blocksOf, finalBlock, LARGE_BLOCK_BYTES, LOG_KEYS, MESSAGE_KEYS } from './layer-format.ts'
 import { mergeMessages } from './layer-messages.ts'
 import type { CommittedLayer } from './layers.ts'
@@ -99,7 +98,9 @@ function mergeStep(context: CommandContext, layer: CommittedLayer): void {
     mergedBlocks++
     if (isLarge) break
   }
-  rows.putAtCommit(storing(merged))
+  rows.putAtCommit((put) => {
+    for (const block of merged) put(block)
+  })
   for (const { length } of merged) rows.wrote(length)
   const rest = found.length > 0 && mergedBlocks < layer.blocks ? [{ ...layer, cursor, mergedBlocks }] : []
   // L12: the next flush deletes the SSTables that a range tombstone covers. Otherwise the layer would need room twice.
@@ -109,17 +110,4 @@ function mergeStep(context: CommandContext, layer: CommittedLayer): void {
   layers.setMerging(layers.merging.flatMap((each) => (each === layer ? rest : each)))
   if (rest.length === 0)
     lockTable.end([must(lockTable.holder(LAYERS_SESSION, layer.firstSeq), 'holder of a layer')])
-}
-
-function storing(blocks: readonly Buffer[]): BulkWrite {
-  return (put) => {
-    const key = Buffer.allocUnsafe(blocks.reduce((most, { length }) => Math.max(most, length), 0))
-    for (const value of blocks) {
-      for (const record = new RecordBlockCursor(value); record.next();) {
-        const { keyStart, keyEnd, start, end } = record
-        copyRange(key, 0, value, keyStart, keyEnd)
-        put({ key, keyLength: keyEnd - keyStart, value, start, end })
-      }
-    }
-  }
 }

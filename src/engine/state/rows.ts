@@ -14,14 +14,7 @@ import { LEGACY_ENTRY_BYTES } from '../history/limits.ts'
 import { isHotRow } from '../keyspace/collections/hot-rows.ts'
 import { databaseRange } from '../keyspace/keys.ts'
 import { Overlay } from './overlay.ts'
-import {
-  type EngineStore,
-  type FetchPlan,
-  putDecoded,
-  type RecordBytes,
-  type Row,
-  type RowRange,
-} from './store.ts'
+import { type EngineStore, type FetchPlan, putDecoded, type Row, type RowRange } from './store.ts'
 import { KEY_OVERHEAD, StoredRows } from './stored-rows.ts'
 import type { Unpool } from './unpool.ts'
 import type { ValuePrefix } from './value-prefix.ts'
@@ -41,8 +34,8 @@ const CHANGE_OVERHEAD = 100
 /** How far the command that fills an entry may exceed limits.entryWriteBytes. */
 const ENTRY_SLACK = 2 * limits.valueBytes
 
-/** Passes records to `put`, which copies each one. It must not fail. */
-export type BulkWrite = (put: (record: RecordBytes) => void) => void
+/** Passes record blocks to `put`, which copies their records. It must not fail. */
+export type BulkWrite = (put: (block: Buffer) => void) => void
 
 /** L7: throws if a layer has yet to merge a key, or one in a range. */
 interface ReadCheck {
@@ -308,7 +301,7 @@ export class Rows {
     if (repeated !== null && this.#mayChange(repeated.key)) this.#stored.repeated = null
     this.#overlay.moveTo(this.#committed)
     if (this.#blind !== null) this.#commitBlind()
-    this.#bulk?.(this.#putBytes)
+    this.#bulk?.(this.#putBlock)
     this.#bulk = null
     this.#entryBytes += this.#stagedBytes
     this.#legacyEntryBytes += this.#legacyStagedBytes
@@ -383,9 +376,9 @@ export class Rows {
     },
   }
 
-  readonly #putBytes = (record: RecordBytes): void => {
+  readonly #putBlock = (block: Buffer): void => {
     const store = this.#store
-    if (store.putBytes === undefined || record.start < 0) putDecoded(store, record)
-    else store.putBytes(record)
+    if (store.putBlock === undefined) putDecoded(store, block)
+    else store.putBlock(block)
   }
 }

@@ -1,5 +1,7 @@
 /** The store interface: what the engine requires of the storage layer. */
 import type { ByteString } from '../../lib/bytes.ts'
+import { RecordBatch } from '../../lib/record-batch.ts'
+import { RecordBlockCursor } from '../../lib/record-block.ts'
 import type { ValuePrefix } from './value-prefix.ts'
 
 export interface Row {
@@ -28,18 +30,6 @@ export interface FetchPlan {
   readonly reader?: object
 }
 
-/**
- * A record whose key is the first `keyLength` bytes of `key`, and whose value is [start, end) of `value`. A `start` of
- * -1 deletes the key, which only putDecoded() supports.
- */
-export interface RecordBytes {
-  readonly key: Buffer
-  readonly keyLength: number
-  readonly value: Buffer
-  readonly start: number
-  readonly end: number
-}
-
 /** Implemented by storage/store. `get` may throw the store's MISS, which the engine propagates. */
 export interface EngineStore {
   get(key: ByteString): Buffer | null
@@ -53,8 +43,8 @@ export interface EngineStore {
   put(key: ByteString, value: Buffer | null): void
   /** C4: like put(), for a row that the entry is likely to write again. `value` is kept, so it must never change. */
   putHot?(key: ByteString, value: Buffer): void
-  /** Like put(), for bulk loads: it needs no string and no buffer for each record. */
-  putBytes?(record: RecordBytes): void
+  /** Like put(), for each record of a record block (lib/record-block.ts). Their keys may be in any order. */
+  putBlock?(block: Buffer): void
   dropRange(from: ByteString, to: ByteString): void
   /** A store that has everything in memory needs none. */
   readonly blockingReads?: BlockingReads
@@ -65,10 +55,19 @@ export interface BlockingReads {
   leftMs: number
 }
 
-/** Does what putBytes() does, through put(). */
-export function putDecoded(
-  store: Pick<EngineStore, 'put'>,
-  { key, keyLength, value, start, end }: RecordBytes,
-): void {
-  store.put(key.toString('latin1', 0, keyLength), start < 0 ? null : value.subarray(start, end))
+/** Does what putBlock() does, through put(). */
+export function putDecoded(store: Pick<EngineStore, 'put'>, block: Buffer): void {
+  for (const record = new RecordBlockCursor(block); record.next();) store.put(record.key, record.value)
+}
+
+/** A new buffer for each command of a load would cause many full garbage collections. A larger one is not kept. */
+const KEPT_BATCH_BYTES = 2 * 1024 * 1024
+let keptBatch = new RecordBatch()
+
+/** Passes the records that `write` adds to a batch to `put`, which must copy them. */
+export function putBatched(put: (block: Buffer) => void, write: (out: RecordBatch) => void): void {
+  keptBatch.clear()
+  write(keptBatch)
+  put(keptBatch.written)
+  if (keptBatch.bytes.length > KEPT_BATCH_BYTES) keptBatch = new RecordBatch()
 }

@@ -5,12 +5,14 @@
  */
 
 import { assert } from '../../lib/assert.ts'
+import { dataViewOf } from '../../lib/byte-ranges.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import { type ByteString, copyRange, readU32, readU64, writeByteString } from '../../lib/bytes.ts'
+import { type ByteString, fromByteString, readU32, readU64 } from '../../lib/bytes.ts'
+import type { RecordBatch } from '../../lib/record-batch.ts'
 import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { markAsChange } from '../../sql/rows/changes.ts'
+import { beginChange } from '../../sql/rows/changes.ts'
 import { setSeq } from '../../sql/rows/row-codec.ts'
 import {
   CHANGE_KEY_SIZE,
@@ -18,7 +20,7 @@ import {
   kinds,
   SHARED_START,
   TableKeyspace,
-  writeChangeKey,
+  writeChangeSuffix,
 } from '../../sql/rows/storage-keys.ts'
 import { failedReply } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
@@ -26,7 +28,7 @@ import { privateTableLock } from '../locks/lock-request.ts'
 import { checkMetaGroup } from '../shards/own-rows.ts'
 import { CommandAborted } from '../state/abort.ts'
 import type { BulkWrite } from '../state/rows.ts'
-import type { RecordBytes } from '../state/store.ts'
+import { putBatched } from '../state/store.ts'
 import { COST } from './budget.ts'
 
 /** A command ends with the record that reaches one of these sizes, so that it delays other commands only briefly. */
@@ -145,7 +147,7 @@ function stageTable(context: CommandContext, args: readonly Buffer[]): BulkWrite
     rows.chargeNew(CHANGE_KEY_SIZE, 1 + record.keyEnd - record.keyStart)
   }
   assert(left === 0, 'A stage command has the wrong number of records')
-  return (put) => storeRecords(keyspace, records, firstSeq, put)
+  return (put) => putBatched(put, (out) => writeRecords(out, keyspace, records, firstSeq))
 }
 
 /** A cursor over the records of a command, which allocates nothing for each. */
@@ -186,33 +188,34 @@ class RecordCursor {
 }
 
 /**
- * Stores the records that have a value, and then the change log entries of the rows. In that order, the keys of a
+ * Writes the records that have a value, and then the change log entries of the rows. In that order, the keys of a
  * sorted load ascend, which spares the memtable a sort.
  */
-function storeRecords(
-  { prefix }: TableKeyspace,
-  records: Buffer,
-  firstSeq: number,
-  put: (record: RecordBytes) => void,
-): void {
-  // The command's arguments must not change.
-  const value = Buffer.from(records)
-  const key = Buffer.allocUnsafe(SHARED_START + KEY_BYTES_MAX)
-  writeByteString(key, 0, prefix)
+function writeRecords(out: RecordBatch, keyspace: TableKeyspace, records: Buffer, firstSeq: number): void {
+  const prefix = dataViewOf(fromByteString(keyspace.prefix))
+  const from = dataViewOf(records)
   let seq = firstSeq
-  for (const record = new RecordCursor(value); record.next();) {
-    const { keyStart, keyEnd, start, end } = record
+  for (const record = new RecordCursor(records); record.next();) {
+    const { start, end } = record
     if (start < 0) continue
-    if (record.isRow) setSeq(value, start, seq++)
-    key[SHARED_START - 1] = record.kind
-    copyRange(key, SHARED_START, value, keyStart, keyEnd)
-    put({ key, keyLength: SHARED_START + keyEnd - keyStart, value, start, end })
+    out.begin()
+    out.copy(prefix, 0, SHARED_START - 1)
+    out.u8(record.kind)
+    out.copy(from, record.keyStart, record.keyEnd)
+    out.endKey()
+    out.copy(from, start, end)
+    out.endValue()
+    if (record.isRow) setSeq(out.bytes, out.size - (end - start), seq++)
   }
   seq = firstSeq
   for (const record = new RecordCursor(records); record.next();) {
     if (!record.isRow) continue
-    writeChangeKey(key, seq++)
-    const start = markAsChange(value, record.keyStart)
-    put({ key, keyLength: CHANGE_KEY_SIZE, value, start, end: record.keyEnd })
+    out.begin()
+    out.copy(prefix, 0, SHARED_START - 1)
+    writeChangeSuffix(out, seq++)
+    out.endKey()
+    beginChange(out, false)
+    out.copy(from, record.keyStart, record.keyEnd)
+    out.endValue()
   }
 }

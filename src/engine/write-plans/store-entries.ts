@@ -7,17 +7,11 @@
  *   entry   length of the columns u16 | length of the primary key u16 | has a holder u8 | columns | primary key
  */
 
+import { compareRanges, copyBytes, dataViewOf } from '../../lib/byte-ranges.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import {
-  type ByteString,
-  byteStringAt,
-  copyRange,
-  readU16,
-  toByteString,
-  writeByteString,
-  writeU16,
-} from '../../lib/bytes.ts'
+import { type ByteString, byteStringAt, fromByteString, readU16, toByteString } from '../../lib/bytes.ts'
+import type { RecordBatch } from '../../lib/record-batch.ts'
 import { limits } from '../../protocol/limits.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { readChange } from '../../sql/rows/changes.ts'
@@ -28,6 +22,7 @@ import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { tableLock } from '../locks/lock-request.ts'
 import type { BulkWrite, Rows } from '../state/rows.ts'
+import { putBatched } from '../state/store.ts'
 
 export const ALL_STORED = integerReply(0)
 /** The entries of rows that have changed after the batch's `_seq` were left out. */
@@ -46,30 +41,54 @@ const [PAGE_ENTRIES, MAX_FOUND_BYTES] = [4_000, 1024 * 1024]
 
 export class EntryBatch {
   count = 0
-  #bytes = Buffer.allocUnsafe(4_096)
+  /** It has room for the entry that fills it. */
+  readonly #bytes = Buffer.allocUnsafe(limits.sqlEntryBatchBytes + HEADER_BYTES + 2 * limits.sqlKeyBytes)
+  readonly #view = dataViewOf(this.#bytes)
   #size = 0
+  /** The columns of the last entry that has a holder. */
+  #heldStart = 0
+  #heldEnd = 0
 
   get isFull(): boolean {
     return this.#size >= limits.sqlEntryBatchBytes
   }
 
-  /** `columns` follow the index's prefix. Those of the entries that have a holder must ascend. */
-  add(columns: ByteString, key: ByteString, hasHolder: boolean): void {
+  /**
+   * Adds an entry whose columns, which follow the index's prefix, and whose primary key lie in `from`. Those of the
+   * entries that have a holder must ascend: it returns false for one that does not.
+   */
+  add(
+    from: DataView,
+    start: number,
+    end: number,
+    keyStart: number,
+    keyEnd: number,
+    hasHolder: boolean,
+  ): boolean {
+    if (hasHolder && compareRanges(from, start, end, this.#view, this.#heldStart, this.#heldEnd) <= 0)
+      return false
     const at = this.#size
-    this.#size += HEADER_BYTES + columns.length + key.length
-    if (this.#size > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], 3 * this.#size)
-    const bytes = this.#bytes
-    writeU16(bytes, at, columns.length)
-    writeU16(bytes, at + 2, key.length)
-    bytes[at + 4] = hasHolder ? 1 : 0
-    writeByteString(bytes, at + HEADER_BYTES, columns)
-    writeByteString(bytes, at + HEADER_BYTES + columns.length, key)
+    const keyAt = at + HEADER_BYTES + end - start
+    this.#size = keyAt + keyEnd - keyStart
+    const view = this.#view
+    view.setUint16(at, end - start, true)
+    view.setUint16(at + 2, keyEnd - keyStart, true)
+    view.setUint8(at + 4, hasHolder ? 1 : 0)
+    copyBytes(view, at + HEADER_BYTES, from, start, end)
+    copyBytes(view, keyAt, from, keyStart, keyEnd)
+    if (hasHolder) {
+      this.#heldStart = at + HEADER_BYTES
+      this.#heldEnd = keyAt
+    }
     this.count++
+    return true
   }
 
-  /** The primary key of each entry. */
-  *keys(): Generator<ByteString, undefined> {
-    for (const entry = new EntryCursor(this.#bytes.subarray(0, this.#size)); entry.next();) yield entry.key
+  /** The primary keys of the entries for which `isWanted` holds. It is given their bytes. */
+  *keys(isWanted: (bytes: Buffer, start: number, end: number) => boolean): Generator<ByteString, undefined> {
+    const bytes = this.#bytes.subarray(0, this.#size)
+    for (const entry = new EntryCursor(bytes); entry.next();)
+      if (isWanted(bytes, entry.keyStart, entry.end)) yield entry.key
   }
 
   /** No entry may be of a row that has changed between the start of the build and `seq`. */
@@ -179,20 +198,23 @@ function mayCollide(
 /** The records are those of entriesOf(). */
 function storing(
   prefix: ByteString,
-  value: Buffer,
+  entries: Buffer,
   storesKeys: boolean,
   changed: ReadonlySet<ByteString>,
 ): BulkWrite {
-  return (put) => {
-    const key = Buffer.allocUnsafe(prefix.length + 2 * limits.sqlKeyBytes)
-    writeByteString(key, 0, prefix)
-    for (const entry = new EntryCursor(value); entry.next();) {
+  const write = (out: RecordBatch): void => {
+    const head = dataViewOf(fromByteString(prefix))
+    const from = dataViewOf(entries)
+    for (const entry = new EntryCursor(entries); entry.next();) {
       if (changed.size > 0 && changed.has(entry.key)) continue
       const { start, keyStart, end, hasHolder } = entry
-      const keyEnd = hasHolder ? keyStart : end
-      copyRange(key, prefix.length, value, start, keyEnd)
-      const keyLength = prefix.length + keyEnd - start
-      put({ key, keyLength, value, start: hasHolder || storesKeys ? keyStart : end, end })
+      out.begin()
+      out.copy(head, 0, prefix.length)
+      out.copy(from, start, hasHolder ? keyStart : end)
+      out.endKey()
+      if (hasHolder || storesKeys) out.copy(from, keyStart, end)
+      out.endValue()
     }
   }
+  return (put) => putBatched(put, write)
 }

@@ -97,6 +97,21 @@ for (const [how, before, after] of [
     assert.ok(counts.batches > 100 && mock.callCount() > 10)
   })
 
+test('Q22: a build with more runs than one merge can read merges them in several passes', (t) => {
+  const { client, counts } = setUp(t)
+  client.run(`CREATE TABLE many (id int PRIMARY KEY, n int, name text);
+    INSERT INTO many SELECT n, n * 7919 % 5, rpad((n * 7919 % 601)::text, 90, 'x') FROM generate_series(1, 600) n`)
+  t.after(forceSpilling(6_000))
+  t.after(lowerLimits({ sqlEntryBatchBytes: 5_000 }))
+  const { mock } = t.mock.method(QuerySpillSpace.prototype, 'write')
+  assert.equal(client.run('CREATE UNIQUE INDEX ON many (name)'), 'CREATE INDEX')
+  const written = mock.calls.reduce((sum, { arguments: [bytes] }) => sum + bytes.length, 0)
+  assert.ok(written > 1.5 * 600 * 110, `${written} bytes`)
+  assert.equal(client.run('CREATE INDEX ON many (n)'), 'CREATE INDEX')
+  assert.equal(counts.keys, 0)
+  assert.equal(client.run('CHECK DATABASE'), CLEAN)
+})
+
 test('Q22: a row that violates a change gives the same error as in a small table', (t) => {
   const { client } = setUp(t)
   client.run("UPDATE t SET p = 77, name = repeat('x', 5000), price = NULL, u = 14 WHERE id = 41")

@@ -6,21 +6,19 @@
 
 import { ALL_STORED, EntryBatch, UNCHANGED_STORED } from '../../engine/write-plans/store-entries.ts'
 import type { IndexShape } from '../../engine/write-plans/table-shape.ts'
-import type { ByteString } from '../../lib/bytes.ts'
+import { type ByteString, byteStringAt } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { OperatorRun } from '../../sql/executor/operators/operator-run.ts'
-import { ExternalSort } from '../../sql/executor/spill/external-sort.ts'
-import type { SortedRows, SortRow } from '../../sql/executor/spill/sorted-runs.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
-import { thrownFailure, unlessFailed } from '../runtime/outcome.ts'
+import { thrownFailure } from '../runtime/outcome.ts'
 import { type BackfillWork, type ExamineRow, RowExaminer } from './backfill-work.ts'
 import { ChangedRows } from './changed-rows.ts'
-import { type EntrySource, entrySource } from './entry-sources.ts'
+import { EntrySort, type SortedEntries, STEP_RECORDS } from './entry-sort.ts'
+import { entrySource, HOLDER } from './entry-sources.ts'
 import { withOperator } from './lone-operator.ts'
-import { type PackedKey, packedKeyOf, unpackKey } from './packed-keys.ts'
 
 /** A row has many entries in a GIN index. The build remembers this many bytes of the keys that it has confirmed. */
 const [CONFIRMED_BYTES, KEY_OVERHEAD] = [8 * 1024 * 1024, 64]
@@ -56,8 +54,7 @@ class BulkBuild {
   readonly #operator: OperatorRun
   readonly #keyspace: TableKeyspace
   readonly #changed: ChangedRows
-  readonly #source: EntrySource
-  readonly #sort: ExternalSort
+  readonly #sort: EntrySort
   #total = 0
   #done = 0
   /** The primary keys of the rows that have yet to be confirmed, and of some that have been. */
@@ -71,18 +68,17 @@ class BulkBuild {
     this.#operator = operator
     this.#keyspace = TableKeyspace.of(work.table, '')
     this.#changed = new ChangedRows(work, this.#keyspace)
-    this.#source = entrySource({ table: work.table, index, operator, emit: (group) => this.#add(group) })
-    this.#sort = new ExternalSort({ operator, node: null, name: 'An index build' }, this.#source.directions)
+    this.#sort = new EntrySort(operator)
   }
 
   *run(): Pauses {
     const { reads, caller } = this.#work
     yield* this.#scan()
     this.#work.report({ phase: 'sorting', done: 0, total: this.#total })
-    const groups = yield* reads.inSlices(caller, this.#sort.finish())
+    const entries = yield* reads.inSlices(caller, this.#sort.finish())
     while (this.#done < this.#total) {
       yield* this.#changed.catchUp()
-      const batch = yield* reads.inSlices(caller, this.#nextBatch(groups))
+      const batch = yield* reads.inSlices(caller, this.#nextBatch(entries))
       if (batch.count > 0) yield* this.#store(batch)
       yield* this.#confirm()
       this.#work.report({ phase: 'storing', done: this.#done, total: this.#total })
@@ -91,56 +87,50 @@ class BulkBuild {
 
   *#scan(): Pauses {
     const { reads, caller, skips } = this.#work
-    const [source, sort] = [this.#source, this.#sort]
+    const sort = this.#sort
+    const { batch } = sort
+    const source = entrySource(this.#work.table, this.#index, this.#operator)
     const rows = new RowExaminer(this.#work)
-    const add: ExamineRow = (row, record) =>
-      skips?.(record.key) === true || source.add(row, packedKeyOf(record), rows.context.meter)
-    while (!rows.scan.isEnded) {
-      yield* rows.part(add, () => sort.isFull || source.isFull)
-      if (source.isFull || rows.scan.isEnded) yield* reads.inSlices(caller, this.#addKeptGroups())
-      yield* reads.inSlices(caller, sort.spillIfFull())
+    const add: ExamineRow = (row, record) => {
+      // The last row may have failed halfway.
+      batch.cancel()
+      return skips?.(record.key) === true || source(batch, row, record, rows.context.meter)
     }
+    while (!rows.scan.isEnded) {
+      yield* rows.part(add, () => sort.isFull())
+      if (!sort.isFull()) continue
+      this.#total += batch.count
+      yield* reads.inSlices(caller, sort.spill())
+    }
+    this.#total += batch.count
   }
 
-  #add(group: SortRow): void {
-    this.#sort.add(group)
-    this.#total += group.length - this.#source.directions.length
-  }
-
-  #addKeptGroups(): Pauses {
-    const groups = this.#source.keptGroups()
-    return this.#operator.drive(null, () => {
-      this.#sort.makeRoom()
-      const { value } = groups.next()
-      if (value !== undefined) this.#add(value)
-      return value !== undefined
-    })
-  }
-
-  *#nextBatch(groups: SortedRows): Pauses<EntryBatch> {
-    const [source, changed, doubtful] = [this.#source, this.#changed, this.#doubtful]
-    const width = source.directions.length
+  *#nextBatch(entries: SortedEntries): Pauses<EntryBatch> {
     const batch = new EntryBatch()
-    let lastUnique = ''
     yield* this.#operator.drive(null, () => {
-      const group = groups.peek()
-      if (group === null) return false
-      const columns = unlessFailed(() => source.columnsOf(group))
-      const isUnique = source.isUnique(group)
-      for (let at = width; at < group.length; at++) {
-        const key = unpackKey(group[at] as PackedKey)
-        if (columns === undefined || changed.mayHave(key) || (isUnique && columns <= lastUnique))
-          doubtful.add(key)
-        else {
-          batch.add(columns, key, isUnique)
-          if (isUnique) lastUnique = columns
-        }
-      }
-      this.#done += group.length - width
-      groups.advance()
-      return !batch.isFull && doubtful.size < limits.sqlBackfillRows
+      for (let left = STEP_RECORDS; left > 0; left--) if (!this.#moveEntry(entries, batch)) return false
+      return true
     })
     return batch
+  }
+
+  /** Returns whether the batch takes more, and more may follow. Equal values of a unique index are adjacent. */
+  #moveEntry(entries: SortedEntries, batch: EntryBatch): boolean {
+    const record = entries.peek()
+    if (record === undefined) return false
+    const { bytes, view, keyStart, keyEnd } = record
+    const head = view.getUint16(record.start, true)
+    const start = record.start + 2
+    const end = start + (head & ~HOLDER)
+    if (
+      this.#changed.mayHave(bytes, start, end) ||
+      !batch.add(view, keyStart, keyEnd, start, end, head >= HOLDER)
+    )
+      this.#doubtful.add(byteStringAt(bytes, start, end))
+    this.#done++
+    record.start = end
+    if (end === record.end) entries.advance()
+    return !batch.isFull && this.#doubtful.size < limits.sqlBackfillRows
   }
 
   *#store(batch: EntryBatch): Pauses {
@@ -148,7 +138,8 @@ class BulkBuild {
     const reply = yield* this.#work.store(batch.encode(this.#work.table, this.#index.definition, changed.seq))
     if (reply.equals(ALL_STORED)) return
     const knowsLeftOut = reply.equals(UNCHANGED_STORED) && (yield* changed.catchUp())
-    for (const key of batch.keys()) if (!knowsLeftOut || changed.mayHave(key)) this.#doubtful.add(key)
+    for (const key of batch.keys((bytes, start, end) => !knowsLeftOut || changed.mayHave(bytes, start, end)))
+      this.#doubtful.add(key)
   }
 
   *#confirm(): Pauses {

@@ -5,13 +5,12 @@
 
 import { StatementFailure } from '../../api/command-error.ts'
 import type { Row } from '../../engine/state/store.ts'
-import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { readChange } from '../../sql/rows/changes.ts'
 import { type StorageKeyRange, seqOfChange, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Completion } from '../../storage/disk.ts'
-import { hashKey } from '../../storage/lsm/hash.ts'
+import { hashKey, hashKeyBytes } from '../../storage/lsm/hash.ts'
 import { wait } from '../runtime/driver.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 
@@ -32,9 +31,10 @@ export class ChangedRows {
     this.seq = deps.host.group.state.tables.lastSeq
   }
 
-  mayHave(key: ByteString): boolean {
+  /** The row's primary key is the bytes [start, end). */
+  mayHave(bytes: Buffer, start: number, end: number): boolean {
     if (this.#bits === null) return false
-    const bit = bitOf(key)
+    const bit = bitOf(hashKeyBytes(bytes, start, end))
     return ((this.#bits[bit >>> 3] as number) & (1 << (bit & 7))) !== 0
   }
 
@@ -49,7 +49,7 @@ export class ChangedRows {
       const range = this.#keyspace.changes(this.seq)
       const page = yield* readRange(this.#deps, range, PAGE_CHANGES, 1 + limits.sqlKeyBytes)
       for (const { value } of page) {
-        const bit = bitOf(readChange(value).key)
+        const bit = bitOf(hashKey(readChange(value).key))
         this.#bits ??= new Uint8Array(2 ** (HASH_BITS - 3))
         this.#bits[bit >>> 3] = (this.#bits[bit >>> 3] as number) | (1 << (bit & 7))
       }
@@ -61,8 +61,8 @@ export class ChangedRows {
   }
 }
 
-function bitOf(key: ByteString): number {
-  return hashKey(key) >>> (32 - HASH_BITS)
+function bitOf(hash: number): number {
+  return hash >>> (32 - HASH_BITS)
 }
 
 /** Like Group.readRange(). Other clients get their turn before it returns. */

@@ -1,143 +1,96 @@
-/** Entry sources (Q22): what a bulk build must know of an index method. */
+/**
+ * Entry sources (Q22): how a bulk build derives the entries of a row, for each index method. An entry is a record whose
+ * key is what follows the index's prefix, up to the primary key. Its value is:
+ *
+ *   length of the primary key u16, with HOLDER added if no other row may have the entry | primary key
+ */
 
 import { EXCLUSION_POSITION, exclusionTokens } from '../../engine/write-plans/exclusion-entries.ts'
 import { checkedTokens, indexedValues, mostCountOf } from '../../engine/write-plans/gin-entries.ts'
 import { cellColumnsOf, entryValuesOf, hasHolder } from '../../engine/write-plans/index-entries.ts'
 import { type IndexShape, shapeOf } from '../../engine/write-plans/table-shape.ts'
-import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import type { RecordBatch } from '../../lib/record-batch.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { OperatorRun } from '../../sql/executor/operators/operator-run.ts'
-import { retainValue } from '../../sql/executor/pipeline/retained-values.ts'
-import type { SortDirection } from '../../sql/executor/pipeline/row-order.ts'
-import { ASCENDING } from '../../sql/executor/spill/external-sort.ts'
-import type { SortRow } from '../../sql/executor/spill/sorted-runs.ts'
-import { SHARES, WorkMemory } from '../../sql/executor/spill/work-memory.ts'
-import { encodeEntryColumns } from '../../sql/rows/directed-key.ts'
-import { encodeToken, tokensOf } from '../../sql/rows/gin-tokens.ts'
-import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { writeEntryColumns } from '../../sql/rows/directed-key.ts'
+import { tokensOf, writeToken } from '../../sql/rows/gin-tokens.ts'
+import { keySuffix, SHARED_START, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { isGinIndex } from '../../sql/schema/index-keys.ts'
 import type { TrainedCells } from '../../sql/schema/trained-cells.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
-import { type PackedKey, unpackKey } from './packed-keys.ts'
+import type { BorrowedRow } from '../../storage/lsm/types.ts'
+
+export const HOLDER = 0x8000
 
 /**
- * It passes *groups* to the sort: a value for each of `directions`, and then the primary keys of rows that have them.
+ * Adds the entries of a row of a shared table to `out`. It returns false, or throws SqlFailure, to leave the row to the
+ * replicas, and may then have begun a record.
  */
-export interface EntrySource {
-  readonly directions: readonly SortDirection[]
-  /** Returns false, or throws SqlFailure, to leave the row to the replicas. */
-  add(row: Tuple, key: PackedKey, meter: Meter): boolean
-  /** Gives up the groups that it has yet to pass on. */
-  keptGroups(): Iterator<SortRow, undefined>
-  /** Whether it needs to. */
-  readonly isFull: boolean
-  /** What follows the index's prefix in the group's entries. It may throw SqlFailure. */
-  columnsOf(group: SortRow): ByteString
-  /** Whether no other row may have these values. */
-  isUnique(group: SortRow): boolean
+export type EntrySource = (out: RecordBatch, row: Tuple, record: BorrowedRow, meter: Meter) => boolean
+
+export function entrySource(table: TableDefinition, index: IndexShape, operator: OperatorRun): EntrySource {
+  const { definition } = index
+  if (definition.cells !== undefined) return cellSource(index, definition.cells, operator)
+  return isGinIndex(definition) ? ginSource(table, index, operator) : btreeSource(index)
 }
 
-type AddGroup = (group: SortRow) => void
-
-interface SourceOptions {
-  readonly table: TableDefinition
-  readonly index: IndexShape
-  readonly operator: OperatorRun
-  readonly emit: AddGroup
+function keyLengthOf(record: BorrowedRow): number {
+  const { keyStart = -1, keyEnd = -1 } = record
+  return (keyStart < 0 ? record.key.length : keyEnd - keyStart) - SHARED_START
 }
 
-export function entrySource(options: SourceOptions): EntrySource {
-  const { definition } = options.index
-  if (definition.cells !== undefined) return cellSource(options, definition.cells)
-  return isGinIndex(definition) ? new GinSource(options) : btreeSource(options)
+/** The columns of the entry have been written. */
+function endEntry(out: RecordBatch, record: BorrowedRow, isUnique: boolean): void {
+  const { keyStart = -1, keyEnd = -1 } = record
+  out.endKey()
+  const at = out.reserve(2)
+  out.view.setUint16(at, keyLengthOf(record) + (isUnique ? HOLDER : 0), true)
+  if (keyStart < 0) out.byteString(keySuffix(record.key))
+  else out.raw(record.bytes, keyStart + SHARED_START, keyEnd)
+  out.endValue()
 }
 
-function cellSource({ index, operator, emit }: SourceOptions, cells: TrainedCells): EntrySource {
-  return {
-    directions: [ASCENDING],
-    add: (row, key, meter) => {
-      const columns = cellColumnsOf(cells, entryValuesOf(index, row, meter) ?? [], meter)
-      if (columns !== null) emit([columns, key])
-      operator.execution.slice.weigh?.(cells.centroids.length)
-      return true
-    },
-    keptGroups: () => [].values(),
-    isFull: false,
-    columnsOf: ([columns]) => columns as ByteString,
-    isUnique: () => false,
+function cellSource(index: IndexShape, cells: TrainedCells, { execution }: OperatorRun): EntrySource {
+  return (out, row, record, meter) => {
+    const columns = cellColumnsOf(cells, entryValuesOf(index, row, meter) ?? [], meter)
+    execution.slice.weigh?.(cells.centroids.length)
+    if (columns === null) return true
+    out.begin()
+    out.byteString(columns)
+    endEntry(out, record, false)
+    return true
   }
 }
 
-/** Values compare faster than their encodings, and have the same order (Q3). */
-function btreeSource({ index, emit }: SourceOptions): EntrySource {
+function btreeSource(index: IndexShape): EntrySource {
   const { types, definition } = index
-  const { keys } = definition
-  const width = types.length
-  return {
-    directions: types.map((_type, at) => ({
-      isDescending: keys?.[at]?.isDescending === true,
-      nullsFirst: keys?.[at]?.isNullsFirst === true,
-    })),
-    add: (row, key, meter) => {
-      const values = entryValuesOf(index, row, meter)
-      if (values === null) return true
-      const group = new Array<Value>(width + 1)
-      for (let at = 0; at < width; at++) {
-        if (extentOf(values[at] as Value) > limits.sqlKeyBytes) return false
-        group[at] = retainValue(values[at] as Value)
-      }
-      group[width] = key
-      emit(group)
-      return true
-    },
-    keptGroups: () => [].values(),
-    isFull: false,
-    columnsOf: (group) => encodeEntryColumns(types, definition, group.slice(0, width)),
-    isUnique: (group) => hasHolder(definition, group),
+  return (out, row, record, meter) => {
+    const values = entryValuesOf(index, row, meter)
+    if (values === null) return true
+    for (let at = 0; at < values.length; at++)
+      if (extentOf(values[at] as Value) > limits.sqlKeyBytes) return false
+    out.begin()
+    writeEntryColumns(out, types, definition, values)
+    endEntry(out, record, hasHolder(definition, values))
+    return true
   }
 }
 
-/** About the memory of a list, apart from its token, and of a key in it. */
-const [LIST_BYTES, KEY_BYTES] = [150, 12]
-/** A list ends at this many keys, or at this many bytes of them. */
-const [LIST_KEYS, LIST_KEY_BYTES] = [256, 16 * 1024]
-const NAME = 'The tokens of an index'
-
-/** Most tokens occur in many rows, so it sorts lists of keys instead of single entries. */
-class GinSource implements EntrySource {
-  readonly directions = [ASCENDING]
-  readonly #keyspace: TableKeyspace
-  readonly #index: IndexShape
-  readonly #otherIndexes: readonly IndexShape[]
-  readonly #emit: AddGroup
-  readonly #memory: WorkMemory
-  /** For each key of the index, and then for its exclusion tokens, the unfinished group of each token. */
-  readonly #lists: readonly Map<ByteString, Value[]>[]
-
-  constructor({ table, index, operator, emit }: SourceOptions) {
-    this.#keyspace = TableKeyspace.of(table, '')
-    this.#index = index
-    this.#otherIndexes = shapeOf(table).gins.filter((other) => other !== index)
-    this.#emit = emit
-    this.#memory = new WorkMemory(operator, SHARES.run)
-    this.#lists = [...index.types, null].map(() => new Map())
-  }
-
-  get isFull(): boolean {
-    return this.#memory.isFull
-  }
-
-  add(row: Tuple, key: PackedKey, meter: Meter): boolean {
-    const { definition, types } = this.#index
-    const keyLength = unpackKey(key).length
+function ginSource(table: TableDefinition, index: IndexShape, { execution }: OperatorRun): EntrySource {
+  const { definition, types } = index
+  const keyspace = TableKeyspace.of(table, '')
+  const otherIndexes = shapeOf(table).gins.filter((other) => other !== index)
+  return (out, row, record, meter) => {
+    const keyLength = keyLengthOf(record)
     // F19: a row's tokens are limited in all GIN indexes together.
     let count = 0
-    if (this.#otherIndexes.length > 0)
-      count = checkedTokens(this.#keyspace, this.#otherIndexes, row, unpackKey(key), meter).count
-    const values = indexedValues(this.#index, row, meter)
+    if (otherIndexes.length > 0)
+      count = checkedTokens(keyspace, otherIndexes, row, keySuffix(record.key), meter).count
+    const values = indexedValues(index, row, meter)
     const all = (definition.extractors ?? []).map((extractor, at) => {
       const value = values[at] ?? null
       count += mostCountOf(value, 0, keyLength)
@@ -147,45 +100,19 @@ class GinSource implements EntrySource {
       return tokens
     })
     if (count > limits.sqlRowTokens) return false
-    const keyCount = all.length
-    const excluding = exclusionTokens(this.#index, values, meter)
+    const excluding = exclusionTokens(index, values, meter)
     if (count + mostCountOf(null, excluding.length, keyLength) > limits.sqlRowTokens) return false
-    all.push(excluding)
-    let bytes = typeof key === 'string' ? KEY_BYTES + keyLength : 0
-    for (let at = 0; at < all.length; at++) {
-      const lists = this.#lists[at] as Map<ByteString, Value[]>
-      for (const token of all[at] as ByteString[]) {
-        const list = lists.get(token)
-        bytes += KEY_BYTES
-        if (list === undefined) {
-          // A token may be a slice of a long value, which it would keep in memory.
-          const own = toByteString(fromByteString(token))
-          lists.set(own, [encodeToken(at < keyCount ? at : EXCLUSION_POSITION, own), key])
-          bytes += LIST_BYTES + 2 * token.length
-        } else if (list.push(key) > LIST_KEYS || list.length * keyLength > LIST_KEY_BYTES) {
-          this.#emit(list)
-          lists.set(token, [list[0] as Value])
-          bytes -= KEY_BYTES * (list.length - 1)
-        }
+    const add = (tokens: readonly ByteString[], position: number): void => {
+      for (const token of tokens) {
+        out.begin()
+        writeToken(out, position, token)
+        endEntry(out, record, false)
       }
     }
-    this.#memory.take(bytes, NAME)
+    const { size } = out
+    all.forEach(add)
+    add(excluding, EXCLUSION_POSITION)
+    execution.slice.weigh?.(out.size - size)
     return true
-  }
-
-  *keptGroups(): Generator<SortRow, undefined> {
-    this.#memory.release()
-    for (const lists of this.#lists) {
-      for (const list of lists.values()) if (list.length > 1) yield list
-      lists.clear()
-    }
-  }
-
-  columnsOf([token]: SortRow): ByteString {
-    return token as ByteString
-  }
-
-  isUnique(): boolean {
-    return false
   }
 }

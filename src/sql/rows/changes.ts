@@ -8,6 +8,7 @@
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
+import type { RecordBatch } from '../../lib/record-batch.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import { descriptors } from '../types/descriptors.ts'
 import { hasPart, type SqlType } from '../types/sql-type.ts'
@@ -32,10 +33,9 @@ export function encodeChange(isDeletion: boolean, key: ByteString): Buffer {
   return fromByteString(String.fromCharCode(isDeletion ? DELETION : 0) + key)
 }
 
-/** Turns the primary key at offset `keyStart` into the change that inserted it, and returns where that starts. */
-export function markAsChange(bytes: Buffer, keyStart: number): number {
-  bytes[keyStart - 1] = 0
-  return keyStart - 1
+/** Appends the part of a change that precedes its primary key. */
+export function beginChange(out: RecordBatch, isDeletion: boolean): void {
+  out.u8(isDeletion ? DELETION : 0)
 }
 
 export function readChange(bytes: Buffer): ChangeRecord {

@@ -9,6 +9,7 @@ import { bigEndian32 } from '../../lib/big-endian.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { utf8Of } from '../../lib/bytes.ts'
 import { FNV_BASIS, fnv1a } from '../../lib/fnv.ts'
+import { type RecordBatch, writtenBytes } from '../../lib/record-batch.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { trigramsOf } from '../functions/trigrams.ts'
 import type { TokenExtractor } from '../schema/definition-parts.ts'
@@ -95,13 +96,24 @@ export function tokensOf(extractor: TokenExtractor, value: Value, type: SqlType,
 
 /** What lies between the index prefix and the primary key in the entries of a token. */
 export function encodeToken(position: number, token: ByteString): ByteString {
-  return encodeTokenPrefix(position, token) + TOKEN_END
+  return writtenBytes(writeToken, position, token)
+}
+
+/** Appends the bytes of encodeToken(). */
+export function writeToken(out: RecordBatch, position: number, token: ByteString): void {
+  writeTokenPrefix(out, position, token)
+  out.byteString(TOKEN_END)
 }
 
 /** What follows the index prefix in the entries of all tokens that start with `prefix`. */
 export function encodeTokenPrefix(position: number, prefix: ByteString): ByteString {
+  return writtenBytes(writeTokenPrefix, position, prefix)
+}
+
+function writeTokenPrefix(out: RecordBatch, position: number, prefix: ByteString): void {
   const cut = prefix.slice(0, TOKEN_BYTES)
-  return String.fromCharCode(position) + (cut.includes('\0') ? cut.split('\0').join('\0\xff') : cut)
+  out.u8(position)
+  out.byteString(cut.includes('\0') ? cut.split('\0').join('\0\xff') : cut)
 }
 
 /** `start` is the length of the entry's index prefix. */

@@ -19,6 +19,7 @@
 import { assert } from '../../lib/assert.ts'
 import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import type { RecordBatch } from '../../lib/record-batch.ts'
 import { isOwned, type TableDefinition } from '../schema/definition.ts'
 import { decodeKey, encodeKeyPrefix } from './key-codec.ts'
 
@@ -212,11 +213,10 @@ export function seqBytes(seq: number): ByteString {
 /** The size of the key of a change in a shared table. */
 export const CHANGE_KEY_SIZE = SHARED_START + SEQ_SIZE
 
-/** Like TableKeyspace.change(), for a buffer that starts with the prefix of a shared table. */
-export function writeChangeKey(key: Buffer, seq: number): void {
-  const high = Math.floor(seq / 2 ** 32)
-  key.writeUInt32BE(kinds.change * 2 ** 24 + high, SHARED_START - 1)
-  key.writeUInt32BE(seq - high * 2 ** 32, SHARED_START + 3)
+/** Appends what follows the keyspace's prefix in the key of a change. */
+export function writeChangeSuffix(out: RecordBatch, seq: number): void {
+  out.bigEndian32(kinds.change * 2 ** 24 + Math.floor(seq / 2 ** 32))
+  out.bigEndian32(seq)
 }
 
 export function seqOfChange(storageKey: ByteString): number {

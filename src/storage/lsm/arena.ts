@@ -5,23 +5,27 @@
  *
  * Record (8-byte aligned):   0  7  version (log index of its entry)
  *                            7  1  1 once the memtable has a newer record of the key
- *                            8  4  key length
- *                           12  4  value length; 0xffffffff = tombstone
+ *                            8  4  value length; 0xffffffff = tombstone
+ *                           12  4  key length
  *                           16  -  key, value, padding to 8
  *
  * A record's address is chunk * 2^22 + offset / 8. It is below 2^31, so addresses fit into an Int32Array.
  */
-import type { RecordBytes } from '../../engine/state/store.ts'
 import { assert, must } from '../../lib/assert.ts'
+import { compareRanges, copyBytes, dataViewOf } from '../../lib/byte-ranges.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { align8, copyRange, readU32, viewOf, writeU32, writeU64 } from '../../lib/bytes.ts'
+import { align8, fromHalves, readU32, viewOf } from '../../lib/bytes.ts'
+import type { RecordBlockCursor } from '../../lib/record-block.ts'
+import { sortKeys } from '../../lib/record-sort.ts'
 import type { RowSpan } from '../../lib/row-span.ts'
+import type { RecordView } from './record-view.ts'
 import type { RowView } from './row-view.ts'
 
 const HEADER_SIZE = 16
-/** The key length is stored this many bytes before the key. */
-const KEY_LENGTH_DISTANCE = 8
 const OVERWRITTEN_AT = 7
+const VALUE_LENGTH_AT = 8
+/** It directly precedes the key, as the record sort requires. */
+const KEY_LENGTH_AT = 12
 const DELETED = 0xffffffff
 const ADDRESS_BITS = 22
 const ADDRESS_MASK = 2 ** ADDRESS_BITS - 1
@@ -39,29 +43,19 @@ const SHORT_KEY = 48
 /** Up to this length, set() is faster than fill(). */
 const SHORT_VALUE = 128
 
-/** The bytes in an abbreviated key: as many as keep the number below 2^41. */
-export const ABBREVIATION_BYTES = 5
-
 /** A chunk as passed to a job. Records are stored back to back in the first `used` bytes. */
 export interface ArenaChunk {
   readonly memory: SharedArrayBuffer
   readonly used: number
 }
 
+type RecordBounds = Pick<RecordBlockCursor, 'keyStart' | 'keyEnd' | 'start' | 'end'>
+
 export class Arena {
   readonly #chunks: Buffer[] = []
+  readonly #views: DataView[] = []
   readonly #used: number[] = []
   #bytes = 0
-
-  /** A view of a sealed arena, in the thread that flushes it. */
-  static of(chunks: readonly ArenaChunk[]): Arena {
-    const arena = new Arena()
-    for (const { memory, used } of chunks) {
-      arena.#chunks.push(Buffer.from(memory))
-      arena.#used.push(used)
-    }
-    return arena
-  }
 
   /** Bytes of all records. */
   get bytes(): number {
@@ -77,43 +71,43 @@ export class Arena {
     return address
   }
 
-  appendBytes(version: number, { key, keyLength, value, start, end }: RecordBytes): number {
-    const address = this.#allocate(version, keyLength, end - start)
-    const chunk = this.chunkOf(address)
-    copyRange(chunk, keyStart(address), key, 0, keyLength)
-    copyRange(chunk, keyStart(address) + keyLength, value, start, end)
+  /** Like append(), for a key and a value that lie in `from`. `start` is negative for a tombstone. */
+  appendBytes(version: number, from: DataView, { keyStart: key, keyEnd, start, end }: RecordBounds): number {
+    const address = this.#allocate(version, keyEnd - key, start < 0 ? -1 : end - start)
+    const to = this.#viewOf(address)
+    copyBytes(to, keyStart(address), from, key, keyEnd)
+    if (start >= 0) copyBytes(to, keyStart(address) + keyEnd - key, from, start, end)
     return address
   }
 
-  /** Writes the header of a new record. A negative `valueLength` marks a tombstone. */
+  /** Writes the header of a new record. A `valueLength` of -1 marks a tombstone. */
   #allocate(version: number, keyLength: number, valueLength: number): number {
     const size = align8(HEADER_SIZE + keyLength + Math.max(valueLength, 0))
     const index = this.#chunkFor(size)
-    const chunk = this.#chunks[index] as Buffer
+    const view = this.#views[index] as DataView
     const offset = this.#used[index] as number
-    writeU64(chunk, offset, version)
-    writeU32(chunk, offset + 8, keyLength)
-    writeU32(chunk, offset + 12, valueLength < 0 ? DELETED : valueLength)
+    view.setInt32(offset, version | 0, true)
+    view.setInt32(offset + 4, Math.floor(version / 2 ** 32), true)
+    view.setInt32(offset + VALUE_LENGTH_AT, valueLength, true)
+    view.setInt32(offset + KEY_LENGTH_AT, keyLength, true)
     this.#used[index] = offset + size
     this.#bytes += size
     return addressOf(index, offset)
   }
 
-  /** The addresses of all records in write order, `count` at a time. */
-  *slices(count: number): Generator<number[]> {
-    let slice: number[] = []
-    for (const [index, chunk] of this.#chunks.entries()) {
-      for (let offset = 0; offset < (this.#used[index] as number); offset += recordSize(chunk, offset)) {
-        if (slice.push(addressOf(index, offset)) < count) continue
-        yield slice
-        slice = []
-      }
-    }
-    if (slice.length > 0) yield slice
+  /** Sorts the addresses of records in one chunk by their keys. */
+  sorted(addresses: readonly number[]): Int32Array {
+    const first = addresses[0] as number
+    const sorted = new Int32Array(addresses.length)
+    for (let i = 0; i < sorted.length; i++) sorted[i] = keyStart(addresses[i] as number) - 4
+    sortKeys(this.#viewOf(first), sorted)
+    for (let i = 0; i < sorted.length; i++)
+      sorted[i] = addressOf(first >>> ADDRESS_BITS, (sorted[i] as number) - KEY_LENGTH_AT)
+    return sorted
   }
 
   version(address: number): number {
-    return recordVersion(this.chunkOf(address), (address & ADDRESS_MASK) * 8)
+    return recordVersion(this.#viewOf(address), (address & ADDRESS_MASK) * 8)
   }
 
   markOverwritten(address: number): void {
@@ -128,8 +122,8 @@ export class Arena {
   view(address: number, view: RowView): boolean {
     const chunk = this.chunkOf(address)
     const offset = (address & ADDRESS_MASK) * 8
-    const start = offset + HEADER_SIZE + readU32(chunk, offset + 8)
-    const size = readU32(chunk, offset + 12)
+    const start = offset + HEADER_SIZE + readU32(chunk, offset + KEY_LENGTH_AT)
+    const size = readU32(chunk, offset + VALUE_LENGTH_AT)
     view.point(chunk, offset + HEADER_SIZE, start, start, size === DELETED ? start : start + size)
     return size !== DELETED
   }
@@ -138,10 +132,10 @@ export class Arena {
   addTo(address: number, span: RowSpan): boolean {
     const chunk = this.chunkOf(address)
     const offset = (address & ADDRESS_MASK) * 8
-    const size = readU32(chunk, offset + 12)
+    const size = readU32(chunk, offset + VALUE_LENGTH_AT)
     if (span.count === 0) span.reset(chunk)
     if (size === DELETED || chunk !== span.bytes) return false
-    const start = offset + HEADER_SIZE + readU32(chunk, offset + 8)
+    const start = offset + HEADER_SIZE + readU32(chunk, offset + KEY_LENGTH_AT)
     return span.add(offset + HEADER_SIZE, start, start, size)
   }
 
@@ -158,46 +152,14 @@ export class Arena {
     return recordKey(this.chunkOf(address), (address & ADDRESS_MASK) * 8)
   }
 
-  /** The length of the common prefix of two records' keys, at most `most`. The first `known` bytes are equal. */
-  shared(a: number, b: number, known: number, most: number): number {
-    const chunkA = this.chunkOf(a)
-    const chunkB = this.chunkOf(b)
-    const startA = keyStart(a)
-    const startB = keyStart(b)
-    const end = Math.min(this.keyEnd(a) - startA, this.keyEnd(b) - startB, most)
-    let at = known
-    while (at < end && chunkA[startA + at] === chunkB[startB + at]) at++
-    return at
-  }
-
   /** Compares the keys of two records; the result is negative, 0 or positive. */
   order(a: number, b: number): number {
-    const chunkA = this.chunkOf(a)
-    const chunkB = this.chunkOf(b)
+    const viewA = this.#viewOf(a)
+    const viewB = this.#viewOf(b)
     const startA = keyStart(a)
     const startB = keyStart(b)
-    const lengthA = readU32(chunkA, startA - KEY_LENGTH_DISTANCE) | 0
-    const lengthB = readU32(chunkB, startB - KEY_LENGTH_DISTANCE) | 0
-    const end = Math.min(lengthA, lengthB, SHORT_KEY)
-    for (let at = 0; at < end; at++) {
-      const difference = (chunkA[startA + at] as number) - (chunkB[startB + at] as number)
-      if (difference !== 0) return difference
-    }
-    if (end < SHORT_KEY) return lengthA - lengthB
-    return chunkA.compare(chunkB, startB, startB + lengthB, startA, startA + lengthA)
-  }
-
-  /** Abbreviated key: the ABBREVIATION_BYTES bytes from offset `from`, as a number with the same sort order. */
-  abbreviation(address: number, from: number): number {
-    const chunk = this.chunkOf(address)
-    const start = keyStart(address)
-    const length = this.keyEnd(address) - start
-    let abbreviation = 0
-    // A key sorts before the longer keys that it is a prefix of.
-    for (let at = from; at < from + ABBREVIATION_BYTES; at++) {
-      abbreviation = abbreviation * 257 + (at < length ? (chunk[start + at] as number) + 1 : 0)
-    }
-    return abbreviation
+    const endA = startA + viewA.getInt32(startA - 4, true)
+    return compareRanges(viewA, startA, endA, viewB, startB, startB + viewB.getInt32(startB - 4, true))
   }
 
   /** A view of the value, or null for a tombstone. */
@@ -207,7 +169,7 @@ export class Arena {
 
   /** 0 for a tombstone. */
   valueBytes(address: number): number {
-    const size = readU32(this.chunkOf(address), (address & ADDRESS_MASK) * 8 + 12)
+    const size = readU32(this.chunkOf(address), (address & ADDRESS_MASK) * 8 + VALUE_LENGTH_AT)
     return size === DELETED ? 0 : size
   }
 
@@ -222,12 +184,16 @@ export class Arena {
   /** The offset in its chunk at which the record's key ends. */
   keyEnd(address: number): number {
     const start = keyStart(address)
-    return start + readU32(this.chunkOf(address), start - KEY_LENGTH_DISTANCE)
+    return start + this.#viewOf(address).getInt32(start - 4, true)
   }
 
   /** The chunk that holds the record. */
   chunkOf(address: number): Buffer {
     return this.#chunks[address >>> ADDRESS_BITS] as Buffer
+  }
+
+  #viewOf(address: number): DataView {
+    return this.#views[address >>> ADDRESS_BITS] as DataView
   }
 
   /** Index of a chunk with room for `size` bytes. */
@@ -241,7 +207,9 @@ export class Arena {
 
   #addChunk(size: number): number {
     assert(this.#chunks.length < CHUNKS_MAX, () => `Memtable is over ${CHUNKS_MAX} chunks`)
-    this.#chunks.push(Buffer.from(new SharedArrayBuffer(size)))
+    const chunk = Buffer.from(new SharedArrayBuffer(size))
+    this.#chunks.push(chunk)
+    this.#views.push(dataViewOf(chunk))
     this.#used.push(0)
     return this.#chunks.length - 1
   }
@@ -256,25 +224,47 @@ export function keyStart(address: number): number {
   return (address & ADDRESS_MASK) * 8 + HEADER_SIZE
 }
 
-/** The size of the record at `offset` in a chunk, including padding. */
-function recordSize(chunk: Buffer, offset: number): number {
-  const valueSize = readU32(chunk, offset + 12)
-  return align8(HEADER_SIZE + readU32(chunk, offset + 8) + (valueSize === DELETED ? 0 : valueSize))
+export function areInOneChunk(a: number, b: number): boolean {
+  return a >>> ADDRESS_BITS === b >>> ADDRESS_BITS
 }
 
-function recordVersion(chunk: Buffer, offset: number): number {
-  return (readU32(chunk, offset + 4) & 0xff_ffff) * 2 ** 32 + readU32(chunk, offset)
+/** For each `bytes` of a chunk, the records that have not been overwritten, as the offsets that the sort takes. */
+export function* newestRecords(chunk: DataView, bytes: number): Generator<Int32Array> {
+  const offsets = new Int32Array(Math.ceil(Math.min(bytes, chunk.byteLength) / HEADER_SIZE))
+  for (let at = 0; at < chunk.byteLength;) {
+    let count = 0
+    for (const end = Math.min(at + bytes, chunk.byteLength); at < end;) {
+      if (chunk.getUint8(at + OVERWRITTEN_AT) === 0) offsets[count++] = at + KEY_LENGTH_AT
+      const valueLength = Math.max(chunk.getInt32(at + VALUE_LENGTH_AT, true), 0)
+      at += align8(HEADER_SIZE + chunk.getInt32(at + KEY_LENGTH_AT, true) + valueLength)
+    }
+    yield offsets.slice(0, count)
+  }
+}
+
+/** Moves `record` within its chunk, to an offset that newestRecords() has returned. */
+export function pointAtRecord(record: RecordView, sortOffset: number): void {
+  const { view } = record
+  const offset = sortOffset - KEY_LENGTH_AT
+  record.keyStart = offset + HEADER_SIZE
+  record.keyEnd = record.valueStart = record.keyStart + view.getInt32(sortOffset, true)
+  record.valueLength = view.getInt32(offset + VALUE_LENGTH_AT, true)
+  record.version = recordVersion(view, offset)
+}
+
+function recordVersion(chunk: DataView, offset: number): number {
+  return fromHalves(chunk.getInt32(offset + 4, true) & 0xff_ffff, chunk.getUint32(offset, true))
 }
 
 function recordKey(chunk: Buffer, offset: number): ByteString {
   const start = offset + HEADER_SIZE
-  return chunk.toString('latin1', start, start + readU32(chunk, offset + 8))
+  return chunk.toString('latin1', start, start + readU32(chunk, offset + KEY_LENGTH_AT))
 }
 
 function recordValue(chunk: Buffer, offset: number): Buffer | null {
-  const size = readU32(chunk, offset + 12)
+  const size = readU32(chunk, offset + VALUE_LENGTH_AT)
   if (size === DELETED) return null
-  const start = offset + HEADER_SIZE + readU32(chunk, offset + 8)
+  const start = offset + HEADER_SIZE + readU32(chunk, offset + KEY_LENGTH_AT)
   return viewOf(chunk, start, start + size)
 }
 

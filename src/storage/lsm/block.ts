@@ -8,12 +8,14 @@
  *    -  4      CRC-32 of the preceding bytes; the index repeats it, so a misplaced block is detected
  */
 import { assert } from '../../lib/assert.ts'
+import { compareRanges } from '../../lib/byte-ranges.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { readU32, viewOf } from '../../lib/bytes.ts'
+import { byteStringAt, readU32, viewOf } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { type RowSpan, SPAN_ROWS } from '../../lib/row-span.ts'
 import { hashKeyBytes } from './hash.ts'
 import { compareBytes, type SortedKeys, searchKeys } from './key-search.ts'
+import type { RecordView } from './record-view.ts'
 import type { RowView } from './row-view.ts'
 import { VarintWriter } from './varint.ts'
 
@@ -29,6 +31,8 @@ const WIDE_RECORD_BYTES = 512
 export class BlockBuilder {
   readonly #writer = new VarintWriter(2 * BLOCK_BYTES)
   readonly #offsets: number[] = []
+  #lastStart = 0
+  #lastEnd = 0
 
   get count(): number {
     return this.#offsets.length
@@ -39,14 +43,27 @@ export class BlockBuilder {
     return this.#writer.size + 4 * this.#offsets.length + TRAILER_SIZE
   }
 
-  /** Keys must be added in ascending order. A null `value` is a tombstone. */
-  add(key: ByteString, version: number, value: Buffer | null): void {
+  /** The block must not be empty. */
+  get lastKey(): ByteString {
+    return byteStringAt(this.#writer.view(), this.#lastStart, this.#lastEnd)
+  }
+
+  /** Keys must be added in ascending order. */
+  add({ view, keyStart, keyEnd, version, valueStart, valueLength }: RecordView): void {
     const writer = this.#writer
+    assert(
+      this.count === 0 ||
+        compareRanges(writer.words, this.#lastStart, this.#lastEnd, view, keyStart, keyEnd) < 0,
+      'SSTable keys must be in ascending order',
+    )
     this.#offsets.push(writer.size)
-    writer.sizedText(key)
+    writer.varint(keyEnd - keyStart)
+    this.#lastStart = writer.size
+    writer.copy(view, keyStart, keyEnd)
+    this.#lastEnd = writer.size
     writer.varint(version)
-    writer.varint(value === null ? 0 : value.length + 1)
-    if (value !== null) writer.bytes(value)
+    writer.varint(valueLength + 1)
+    if (valueLength > 0) writer.copy(view, valueStart, valueStart + valueLength)
   }
 
   /** The finished block and its CRC; valid until the next add(). Leaves the builder empty. */
@@ -121,6 +138,16 @@ export class SSTableBlock implements SortedKeys {
     this.#varint(this.#afterKey(position))
     const size = this.#varint(this.#at)
     return size === 0 ? null : viewOf(this.bytes, this.#at, this.#at + size - 1)
+  }
+
+  point(position: number, record: RecordView): void {
+    record.use(this.bytes)
+    const keyLength = this.#varint(this.#offset(position))
+    record.keyStart = this.#at
+    record.keyEnd = this.#at + keyLength
+    record.version = this.#varint(record.keyEnd)
+    record.valueLength = this.#varint(this.#at) - 1
+    record.valueStart = this.#at
   }
 
   /** Points `view` at the record. Returns false if it is a tombstone. */

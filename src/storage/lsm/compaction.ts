@@ -3,17 +3,21 @@
  * that yields after a bounded amount of work. A flush reads a sealed arena and a compaction reads SSTables. Both write
  * new files under names that the caller reserved, and sync them before they return.
  */
+import { assert } from '../../lib/assert.ts'
+import { compareRanges } from '../../lib/byte-ranges.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
+import { RecordMerge } from '../../lib/record-merge.ts'
 import type { JobDisk } from '../disk.ts'
 import type { JobCatalog, JobGenerator, JobSpec } from '../jobs.ts'
-import { Arena, type ArenaChunk } from './arena.ts'
+import type { ArenaChunk } from './arena.ts'
 import type { SSTableBlock } from './block.ts'
 import { type CompactionInput, CompactionInputReader } from './compaction-input.ts'
 import { CorruptError } from './errors.ts'
-import { sortKeys } from './key-sort.ts'
-import { MergeIterator, type MergeSource } from './merge-iterator.ts'
+import { compareBytes } from './key-search.ts'
 import { type RangeTombstone, RangeTombstoneSet } from './range-tombstones.ts'
+import { arenaInputs, type MergeInput, RunInput } from './record-cursors.ts'
+import type { RecordView } from './record-view.ts'
 import { RunSource } from './run-source.ts'
 import type { SSTableInfo } from './sstable-format.ts'
 import { type SSTableOutputPlan, SSTableOutputs } from './sstable-writer.ts'
@@ -83,14 +87,11 @@ export const storeJobs: JobCatalog = {
 }
 
 function* flushJob(spec: FlushSpec, disk: JobDisk): JobGenerator<FlushOutput> {
-  const sources = yield* sortChunks(spec.chunks)
+  const inputs = yield* arenaInputs(spec.chunks)
   const outputs = new SSTableOutputs(disk, spec.output)
   try {
-    const merge = new MergeIterator(sources)
-    const write = new MergeWriter(merge, outputs, new RangeTombstoneSet(spec.drops), spec.bottom)
-    while (merge.top !== null) {
-      if (write.one()) yield
-    }
+    const writer = new MergeWriter(inputs, outputs, spec)
+    while (writer.step(() => false)) yield
     return { tables: outputs.finish() }
   } finally {
     outputs.abandon()
@@ -113,18 +114,18 @@ function* compact(spec: CompactSpec, disk: JobDisk): JobGenerator<CompactOutput>
   const outputs = new SSTableOutputs(disk, spec.output)
   try {
     const sources = parts.map((run, age) => new RunSource(age, run)).filter((source) => source.seek(''))
-    const merge = new MergeIterator(sources, true)
-    const write = new MergeWriter(merge, outputs, new RangeTombstoneSet(spec.drops), spec.bottom)
+    const inputs = sources.map((source, rank) => new RunInput(source, rank))
+    const writer = new MergeWriter(inputs, outputs, spec)
+    const { merge } = writer
     const target = parts.length - 1
     // The initial seeks do not count: with large records they alone could end every step before its first key.
     const inputMax = input.bytes + 2 * spec.outputBytes
-    while (merge.top !== null) {
-      const onlyTarget = target > 0 && merge.sources === 1 && merge.top.age === target
-      const full = outputs.bytes >= spec.outputBytes || input.bytes >= inputMax
-      if (onlyTarget || full) break
-      if (write.one()) yield
-    }
-    return { end: merge.top === null ? null : merge.top.key, tables: outputs.finish() }
+    const isDone = ({ rank }: RecordView): boolean =>
+      (target > 0 && merge.size === 1 && sources[rank]?.age === target) ||
+      outputs.bytes >= spec.outputBytes ||
+      input.bytes >= inputMax
+    while (writer.step(isDone)) yield
+    return { end: merge.top?.key ?? null, tables: outputs.finish() }
   } finally {
     outputs.abandon()
     for (const run of parts) for (const part of run) part.close()
@@ -150,96 +151,79 @@ function* verifyJob(spec: VerifySpec, disk: JobDisk): JobGenerator<VerifyOutput>
   return { damaged }
 }
 
-/** Copies records from a merge iterator to the output SSTables, and reports when a time slice is over. */
+/** Copies the newest record of each key from a merge to the output SSTables. */
 class MergeWriter {
-  readonly #merge: MergeIterator
+  readonly merge: RecordMerge<RecordView>
+  /** By rank. */
+  readonly #inputs: readonly MergeInput[]
   readonly #outputs: SSTableOutputs
   readonly #drops: RangeTombstoneSet
   readonly #bottom: boolean
-  #records = 0
-  #bytes = 0
+  /** That of the last key. Keys ascend, so a lookup is needed only when one reaches its end. */
+  #fragment: ReturnType<RangeTombstoneSet['fragmentAt']>
 
-  constructor(merge: MergeIterator, outputs: SSTableOutputs, drops: RangeTombstoneSet, bottom: boolean) {
-    this.#merge = merge
+  constructor(inputs: readonly MergeInput[], outputs: SSTableOutputs, spec: FlushSpec | CompactSpec) {
+    this.merge = new RecordMerge(inputs.map(({ record }) => record))
+    this.#inputs = inputs
     this.#outputs = outputs
-    this.#drops = drops
-    this.#bottom = bottom
+    this.#drops = new RangeTombstoneSet(spec.drops)
+    this.#bottom = spec.bottom
+    this.#fragment = this.#drops.fragmentAt('')
   }
 
-  /** Handles the next key or block; true when the job should yield. */
-  one(): boolean {
-    const { top } = this.#merge
-    if (top === null) return false
-    if (top instanceof RunSource && top.position === 0 && this.#isUnchanged(top.block, top.key)) {
-      const { block } = top
-      this.#outputs.addBlock(block)
-      this.#records += block.count - 1
-      top.moveTo(block.count - 1)
-    } else {
-      const version = top.version()
-      if (!this.#drops.covers(top.key, version)) {
-        const value = top.value()
-        if (value !== null || !this.#bottom) this.#outputs.add(top.key, version, value)
+  /** Works for one time slice. Returns false once the merge has ended, or `isDone` holds before a key. */
+  step(isDone: (top: RecordView) => boolean): boolean {
+    const { merge } = this
+    const outputs = this.#outputs
+    const endBytes = outputs.bytes + SLICE_BYTES
+    for (let records = 0; records < SLICE_RECORDS && outputs.bytes < endBytes;) {
+      const { top } = merge
+      if (top === undefined || isDone(top)) return false
+      const block = this.#inputOf(top).load()
+      if (block !== null && this.#isUnchanged(block, top)) {
+        outputs.addBlock(block)
+        merge.moved(this.#inputOf(top).advance(block.count))
+        records += block.count
+      } else {
+        if ((top.valueLength >= 0 || !this.#bottom) && !this.#isDropped(top)) outputs.add(top)
+        this.#passKey(top)
+        records++
       }
     }
-    this.#merge.next()
-    if (++this.#records < SLICE_RECORDS && this.#outputs.bytes - this.#bytes < SLICE_BYTES) return false
-    this.#records = 0
-    this.#bytes = this.#outputs.bytes
     return true
+  }
+
+  #inputOf({ rank }: RecordView): MergeInput {
+    return this.#inputs[rank] as MergeInput
+  }
+
+  /** Moves past every record of the lowest key. */
+  #passKey(newest: RecordView): void {
+    const { merge } = this
+    const { view, keyStart, keyEnd, rank } = newest
+    let { version } = newest
+    merge.moved(this.#inputOf(newest).advance(1))
+    for (let top = merge.top; top !== undefined && top.rank > rank; top = merge.top) {
+      if (compareRanges(view, keyStart, keyEnd, top.view, top.keyStart, top.keyEnd) !== 0) return
+      this.#inputOf(top).load()
+      assert(top.version < version, 'An older run has a version of a key that is not older')
+      version = top.version
+      merge.moved(this.#inputOf(top).advance(1))
+    }
+  }
+
+  #isDropped(record: RecordView): boolean {
+    const { end } = this.#fragment
+    if (end !== null && compareBytes(record.bytes, record.keyStart, record.keyEnd, end, 0) >= 0)
+      this.#fragment = this.#drops.fragmentAt(record.key)
+    return record.version <= this.#fragment.version
   }
 
   /** Whether the block is full and the output would have exactly its records, as is usual after a load in key order. */
-  #isUnchanged(block: SSTableBlock, first: ByteString): boolean {
+  #isUnchanged(block: SSTableBlock, first: RecordView): boolean {
     if (block.bytes.length < this.#outputs.blockBytes) return false
     const end = successor(block.key(block.count - 1))
-    if (!this.#merge.isAloneBelow(end) || this.#drops.touches(first, end)) return false
+    if ((this.merge.second?.key ?? end) < end || this.#drops.touches(first.key, end)) return false
     return !this.#bottom || block.deletions() === 0
   }
-}
-
-/** One sorted slice of an arena's records. */
-class ArenaSource implements MergeSource {
-  /** No two slices have a key in common. */
-  readonly age = 0
-  readonly #arena: Arena
-  readonly #addresses: Int32Array
-  #at = 0
-  key: ByteString
-
-  constructor(arena: Arena, addresses: Int32Array) {
-    this.#arena = arena
-    this.#addresses = addresses
-    this.key = arena.key(this.#address)
-  }
-
-  version(): number {
-    return this.#arena.version(this.#address)
-  }
-
-  value(): Buffer | null {
-    return this.#arena.value(this.#address)
-  }
-
-  next(): boolean {
-    if (++this.#at >= this.#addresses.length) return false
-    this.key = this.#arena.key(this.#address)
-    return true
-  }
-
-  get #address(): number {
-    return this.#addresses[this.#at] as number
-  }
-}
-
-/** Splits the arena into slices of SLICE_RECORDS in write order, and sorts the newest records in each. */
-function* sortChunks(chunks: readonly ArenaChunk[]): Generator<void, ArenaSource[], void> {
-  const arena = Arena.of(chunks)
-  const sources: ArenaSource[] = []
-  for (const slice of arena.slices(SLICE_RECORDS)) {
-    const newest = slice.filter((address) => !arena.isOverwritten(address))
-    if (newest.length > 0) sources.push(new ArenaSource(arena, sortKeys(arena, newest)))
-    if (slice.length === SLICE_RECORDS) yield
-  }
-  return sources
 }

@@ -8,6 +8,9 @@ import { LiveScan } from './live-scan.ts'
 import type { LsmState } from './state.ts'
 import type { RowRange } from './types.ts'
 
+/** With more scans than this, the index finds those of a key sooner than a loop does. */
+const FEW_SCANS = 8
+
 export class FetchedRanges {
   readonly scans: LiveScan[] = []
   /** All scans have been complete at the same time, and may answer reads. */
@@ -33,6 +36,12 @@ export class FetchedRanges {
   /** `name` is from rangeName(). */
   pinnedScan(name: string): LiveScan | undefined {
     return this.isPinned ? this.#byName.get(name) : undefined
+  }
+
+  mayHave(bytes: Buffer, start: number, end: number): boolean {
+    if (this.scans.length > FEW_SCANS) return true
+    for (const scan of this.scans) if (scan.mayHave(bytes, start, end)) return true
+    return false
   }
 
   onPut(key: ByteString, value: Buffer | null): void {

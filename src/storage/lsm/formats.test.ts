@@ -3,12 +3,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { errorCode } from '../../lib/coded-error.ts'
+import { atOnce, type LongWork } from '../../lib/long-work.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { SimDisk } from '../../testing/sim/disk.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
+import { recordOf } from '../../testing/storage/record-of.ts'
 import type { JobDisk } from '../disk.ts'
 import { BLOCK_BYTES, BlockBuilder, blockChecksum, SSTableBlock } from './block.ts'
 import { buildBloomFilter, mayContain } from './bloom-filter.ts'
+import { storeJobs } from './compaction.ts'
 import { CompactionInputReader } from './compaction-input.ts'
 import { hashKey } from './hash.ts'
 import { decodeManifest, encodeManifest, type Manifest } from './manifest.ts'
@@ -81,8 +84,8 @@ test('a filter knows every key and few others', () => {
 
 test('block bytes never change: golden block', () => {
   const builder = new BlockBuilder()
-  builder.add('a', 1, Buffer.from('one'))
-  builder.add('ab', 300, null)
+  builder.add(recordOf('a', 1, Buffer.from('one')))
+  builder.add(recordOf('ab', 300, null))
   const { bytes } = builder.finish()
   assert.equal(bytes.toString('hex'), '016101046f6e65026162ac020000000000070000000200000092f01c13')
 })
@@ -101,7 +104,7 @@ test('a block gives back what was put in, by position and by key', async () => {
       const builder = new BlockBuilder()
       for (const key of keys) {
         const { version, value } = map.get(key) as { version: number; value: Uint8Array | null }
-        builder.add(key, version, value === null ? null : Buffer.from(value))
+        builder.add(recordOf(key, version, value === null ? null : Buffer.from(value)))
       }
       const { bytes, crc } = builder.finish()
       assert.equal(blockChecksum(bytes), crc)
@@ -162,7 +165,7 @@ test('a table file never changes: golden checksum', () => {
   const { disk, jobs } = jobDisk()
   const tables = outputs(jobs, 1 << 20, LARGER_BLOCK_BYTES)
   for (let i = 0; i < 1_000; i++)
-    tables.add(`key-${String(i).padStart(4, '0')}`, i + 1, Buffer.from(`value ${i}`))
+    tables.add(recordOf(`key-${String(i).padStart(4, '0')}`, i + 1, Buffer.from(`value ${i}`)))
   const [info] = tables.finish()
   assert.deepEqual(info, {
     name: 'n1-7.tbl',
@@ -192,7 +195,7 @@ test('a table is synced as it grows, so that no sync has much to write', () => {
   }
   for (let i = 0; i < 10_000; i++) {
     const { syncs } = counts
-    tables.add(`key-${String(i).padStart(6, '0')}`, 1, Buffer.alloc(1_000))
+    tables.add(recordOf(`key-${String(i).padStart(6, '0')}`, 1, Buffer.alloc(1_000)))
     look(syncs)
   }
   const { syncs } = counts
@@ -207,7 +210,7 @@ for (const blockBytes of [BLOCK_BYTES, LARGER_BLOCK_BYTES]) {
     const { jobs } = jobDisk()
     const tables = outputs(jobs, 20_000, blockBytes)
     const keys = Array.from({ length: 3_000 }, (_, i) => `k${String(i * 3).padStart(6, '0')}`)
-    for (const key of keys) tables.add(key, 1, Buffer.from(key.repeat(2)))
+    for (const key of keys) tables.add(recordOf(key, 1, Buffer.from(key.repeat(2))))
     const infos = tables.finish()
     assert.ok(infos.length > 3)
     const random = new SeededRandom(3)
@@ -230,7 +233,8 @@ for (const blockBytes of [BLOCK_BYTES, LARGER_BLOCK_BYTES]) {
 test('R20: a flipped bit anywhere in a table is refused, with file and offset, by whatever reads it', () => {
   const { disk, jobs } = jobDisk()
   const tables = outputs(jobs)
-  for (let i = 0; i < 600; i++) tables.add(`key-${String(i).padStart(4, '0')}`, 1, Buffer.alloc(40, i & 0xff))
+  for (let i = 0; i < 600; i++)
+    tables.add(recordOf(`key-${String(i).padStart(4, '0')}`, 1, Buffer.alloc(40, i & 0xff)))
   const [info] = tables.finish()
   const { name, size } = info as NonNullable<typeof info>
   const path = `${FOLDER}/${name}`
@@ -301,4 +305,25 @@ test('no damaged manifest is read', () => {
     assert.throws(() => decodeManifest(damaged, 'm'), { code: 'CORRUPT' }, `byte ${at}`)
     assert.throws(() => decodeManifest(bytes.subarray(0, at), 'm'), { code: 'CORRUPT' }, `cut at ${at}`)
   }
+})
+
+test('an SSTable refuses keys that do not ascend, within a block and between blocks', () => {
+  for (const blockBytes of [1, BLOCK_BYTES]) {
+    const tables = outputs(jobDisk().jobs, 1 << 20, blockBytes)
+    tables.add(recordOf('b', 1, null))
+    for (const key of ['a', 'b']) assert.throws(() => tables.add(recordOf(key, 1, null)), /ascending/)
+  }
+})
+
+test('a compaction refuses a key whose newer run holds the older version', () => {
+  const { jobs } = jobDisk()
+  const plan = { folder: FOLDER, prefix: 'n1', numbers: 1, tableBytes: 1 << 20, cleanVersion: 0 }
+  const runs = [1, 2].map((version) => {
+    const tables = new SSTableOutputs(jobs, { ...plan, firstNumber: version })
+    tables.add(recordOf('a', version, null))
+    return tables.finish().map(({ name, size }) => ({ path: `${FOLDER}/${name}`, size, lower: '' }))
+  })
+  const spec = { runs, outputBytes: 1 << 20, drops: [], bottom: false, output: { ...plan, firstNumber: 3 } }
+  const compact = storeJobs['store.compact'] as (spec: object, disk: JobDisk) => LongWork<unknown>
+  assert.throws(() => atOnce(compact(spec, jobs)), /older run/)
 })

@@ -19,6 +19,9 @@ const STEPS_MAX = 128
 /** Comparing another key with the same hash counts as this many probes: keys may be long and end alike. */
 const COMPARISON_STEPS = 32
 
+/** Reads whose result is not stored would be optimized away. */
+const touched = new Int32Array(1)
+
 /** A key, or the address of a record that has it. */
 type SoughtKey = ByteString | number
 
@@ -65,6 +68,17 @@ export class KeyIndex {
     }
     slots[found + 1] = ~address
     return before
+  }
+
+  /** Reads the first slot of each hash. The processor overlaps these cache misses, which it cannot do within set(). */
+  touch(hashes: Int32Array, count: number): void {
+    let bits = 0
+    for (let i = 0; i < count; i++) {
+      const hash = hashes[i] as number
+      const slots = this.#shards[hash & (SHARDS - 1)] as Int32Array
+      bits |= slots[firstSlot(hash, slots.length - 1)] as number
+    }
+    touched[0] = bits
   }
 
   #overflowAddress(key: SoughtKey): number {

@@ -5,6 +5,7 @@
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import type { SSTableBlock } from './block.ts'
+import { compareBytes } from './key-search.ts'
 import { MergeIterator, type MergeSource } from './merge-iterator.ts'
 import type { SSTable } from './sstable.ts'
 import type { LsmState } from './state.ts'
@@ -110,6 +111,15 @@ export class LiveScan {
   }
 
   /** `key` was put, or deleted when `value` is null. */
+  /** Whether its range has the key that is the bytes [start, end). */
+  mayHave(bytes: Buffer, start: number, end: number): boolean {
+    const to = this.#to
+    return (
+      compareBytes(bytes, start, end, this.#from, 0) >= 0 &&
+      (to === null || compareBytes(bytes, start, end, to, 0) < 0)
+    )
+  }
+
   onPut(key: ByteString, value: Buffer | null): void {
     const isScanned = this.#hasEnded || key < this.#cursor
     if (key < this.#from || !isScanned || (this.#to !== null && key >= this.#to)) return

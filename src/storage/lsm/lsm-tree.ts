@@ -6,17 +6,18 @@
  * it.
  */
 
-import type { BlockingReads, FetchPlan, RecordBytes } from '../../engine/state/store.ts'
+import type { BlockingReads, FetchPlan } from '../../engine/state/store.ts'
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { LogFields } from '../../lib/logger.ts'
+import { RecordBlockCursor } from '../../lib/record-block.ts'
 import { Scheduler } from '../../lib/scheduler.ts'
 import type { Callback } from '../disk.ts'
 import { CompactionRunner } from './compaction-runner.ts'
 import { CorruptError } from './errors.ts'
 import { Fetches } from './fetches.ts'
-import { hashKey } from './hash.ts'
+import { hashKey, hashKeyBytes } from './hash.ts'
 import { KeyPins } from './key-pins.ts'
 import { LiveScan } from './live-scan.ts'
 import { LiveScans } from './live-scans.ts'
@@ -230,15 +231,21 @@ class LsmTree implements Store {
     if (!this.#scans.areIdle) this.#scans.onPut(key, active.value(address))
   }
 
-  putBytes(record: RecordBytes): void {
+  putBlock(block: Buffer): void {
     this.#inEntry = true
     this.#buffer.drain()
     const { active, gaps } = this.#state
-    const address = active.putBytes(record, this.#index + 1)
-    if (gaps.isEmpty && this.#scans.areIdle) return
-    const key = record.key.toString('latin1', 0, record.keyLength)
-    gaps.onPut(key)
-    if (!this.#scans.areIdle) this.#scans.onPut(key, active.value(address))
+    active.putBlock(block, this.#index + 1)
+    const scans = this.#scans
+    for (const record = new RecordBlockCursor(block); record.next();) {
+      const { keyStart, keyEnd } = record
+      if (record.start < 0) this.#garbage.onDelete(record.key, hashKeyBytes(block, keyStart, keyEnd))
+      else if (gaps.has(block, keyStart, keyEnd)) gaps.onPut(record.key)
+      if (scans.areIdle || !scans.mayHave(block, keyStart, keyEnd)) continue
+      // A scan keeps the value, and the caller may reuse the block.
+      const { key } = record
+      scans.onPut(key, active.value(active.find(key, hashKey(key)) as number))
+    }
   }
 
   dropRange(from: ByteString, to: ByteString): void {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { SeededRandom } from '../../lib/random.ts'
+import { recordOf } from '../../testing/storage/record-of.ts'
 import { Arena } from './arena.ts'
 import { BlockBuilder, SSTableBlock } from './block.ts'
 import { BlockCache, type CacheSlots } from './block-cache.ts'
@@ -143,7 +144,7 @@ test('a merge yields each key once, in order, from its newest source', async () 
         records.sort((a, b) => (a[0] < b[0] ? -1 : 1)),
       )
     })
-    const merge = new MergeIterator(sources.reverse(), true)
+    const merge = new MergeIterator(sources.reverse())
     const found: [string, number][] = []
     for (; merge.top !== null; merge.next()) found.push([merge.top.key, merge.top.version()])
     assert.deepEqual(
@@ -152,11 +153,6 @@ test('a merge yields each key once, in order, from its newest source', async () 
     )
   })
   await fc.assert(property, { seed: 2, numRuns: 200 })
-})
-
-test('a merge refuses a key whose newer run holds the older version', () => {
-  const merge = new MergeIterator([new ListSource(0, [['a', 1]]), new ListSource(1, [['a', 2]])], true)
-  assert.throws(() => merge.next(), /older run/)
 })
 
 test('drops cover what is in range and not newer, as a list of them would', async () => {
@@ -182,7 +178,7 @@ test('drops cover what is in range and not newer, as a list of them would', asyn
 
 function block(size: number): SSTableBlock {
   const builder = new BlockBuilder()
-  builder.add('k', 1, Buffer.alloc(size))
+  builder.add(recordOf('k', 1, Buffer.alloc(size)))
   return new SSTableBlock(Buffer.from(builder.finish().bytes))
 }
 

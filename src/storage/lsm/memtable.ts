@@ -3,8 +3,9 @@
  * record in the arena, and sorted key lists serve range reads. An overwritten record stays in the arena until the
  * memtable is freed; the flush omits it.
  */
-import type { RecordBytes } from '../../engine/state/store.ts'
+import { dataViewOf } from '../../lib/byte-ranges.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { RecordBlockCursor } from '../../lib/record-block.ts'
 import type { RowSpan } from '../../lib/row-span.ts'
 import { Arena, type ArenaChunk, keyStart } from './arena.ts'
 import { LARGE_BYTES } from './block.ts'
@@ -21,6 +22,10 @@ const KEY_OVERHEAD = 96
  * pending removals), and should not pay for merging the clients' keys.
  */
 const LOW_END = '\0\0\0\x01'
+
+/** The records that putBlock() has copied and has yet to index. The address of a tombstone is inverted. */
+const GROUP_RECORDS = 128
+const [groupHashes, groupAddresses] = [new Int32Array(GROUP_RECORDS), new Int32Array(GROUP_RECORDS)]
 
 export class Memtable {
   readonly #arena = new Arena()
@@ -62,11 +67,24 @@ export class Memtable {
     return address
   }
 
-  putBytes(record: RecordBytes, version: number): number {
-    const address = this.#arena.appendBytes(version, record)
-    this.#enter(hashKeyBytes(record.key, 0, record.keyLength), address)
-    this.#noteValue(address, record.end - record.start)
-    return address
+  /** Puts all records of a record block. It copies many before it indexes them, so that their cache misses overlap. */
+  putBlock(block: Buffer, version: number): void {
+    const view = dataViewOf(block)
+    const record = new RecordBlockCursor(block)
+    for (let count = GROUP_RECORDS; count === GROUP_RECORDS;) {
+      for (count = 0; count < GROUP_RECORDS && record.next(); count++) {
+        const address = this.#arena.appendBytes(version, view, record)
+        groupHashes[count] = hashKeyBytes(block, record.keyStart, record.keyEnd)
+        groupAddresses[count] = record.start < 0 ? ~address : address
+        if (record.start >= 0) this.#noteValue(address, record.end - record.start)
+      }
+      this.#index.touch(groupHashes, count)
+      for (let at = 0; at < count; at++) {
+        const address = groupAddresses[at] as number
+        if (this.#enter(groupHashes[at] as number, address < 0 ? ~address : address) && address < 0)
+          this.deletions++
+      }
+    }
   }
 
   #noteValue(address: number, length: number): void {

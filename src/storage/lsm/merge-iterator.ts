@@ -1,5 +1,4 @@
-/** Merge iterator: a k-way merge that yields the newest record of each key, for scans, flushes and compactions. */
-import { assert } from '../../lib/assert.ts'
+/** Merge iterator: a k-way merge that yields the newest record of each key, for scans. */
 import type { ByteString } from '../../lib/bytes.ts'
 
 /** A cursor over distinct keys in order. An exhausted source must not be passed to a merge. */
@@ -18,11 +17,8 @@ export interface MergeSource {
 export class MergeIterator {
   /** Binary heap by key, then age. */
   readonly #heap: MergeSource[] = []
-  readonly #checkVersions: boolean
 
-  /** `checkVersions` asserts that a newer source holds the higher version of a key. */
-  constructor(sources: readonly MergeSource[], checkVersions = false) {
-    this.#checkVersions = checkVersions
+  constructor(sources: readonly MergeSource[]) {
     this.#heap.push(...sources)
     for (let i = (this.#heap.length >>> 1) - 1; i >= 0; i--) this.#sink(i)
   }
@@ -32,32 +28,14 @@ export class MergeIterator {
     return this.#heap[0] ?? null
   }
 
-  /** The number of sources that are not exhausted. */
-  get sources(): number {
-    return this.#heap.length
-  }
-
-  /** Whether only the top source has keys below `end`. */
-  isAloneBelow(end: ByteString): boolean {
-    return (this.#heap[1]?.key ?? end) >= end && (this.#heap[2]?.key ?? end) >= end
-  }
-
   /** Moves past every record of the current key. */
   next(): void {
     const heap = this.#heap
     const first = heap[0]
     if (first === undefined) return
     const key = first.key
-    let version = this.#checkVersions ? first.version() : 0
-    this.#step(first)
-    for (let top = heap[0]; top !== undefined && top.key === key; top = heap[0]) {
-      if (this.#checkVersions) {
-        const older = top.version()
-        assert(older < version, () => `Version ${older} of a key is in an older run than version ${version}`)
-        version = older
-      }
-      this.#step(top)
-    }
+    do this.#step(heap[0] as MergeSource)
+    while (heap[0]?.key === key)
   }
 
   #step(top: MergeSource): void {

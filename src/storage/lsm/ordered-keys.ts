@@ -5,9 +5,8 @@
  * changes once it has been returned.
  */
 import type { ByteString } from '../../lib/bytes.ts'
-import { type Arena, keyStart } from './arena.ts'
+import { type Arena, areInOneChunk, keyStart } from './arena.ts'
 import { compareBytes, type SortedKeys, searchKeys, seekNear } from './key-search.ts'
-import { sortKeys } from './key-sort.ts'
 
 /** The keys sorted at a time, which takes well below a millisecond. */
 const RUN_KEYS = 2048
@@ -75,7 +74,7 @@ interface Merge {
 
 export class OrderedKeys {
   readonly #arena: Arena
-  /** The keys added since the last sort. */
+  /** The keys added since the last sort. They are all in one chunk of the arena. */
   #fresh: number[] = []
   /** The already sorted part of the newest run. */
   #sorted: KeyRun | null = null
@@ -88,6 +87,7 @@ export class OrderedKeys {
 
   /** Adds the key of the record at `address`. The key must be new. */
   add(address: number): void {
+    if (this.#fresh.length > 0 && !areInOneChunk(address, this.#fresh[0] as number)) this.#sortFresh()
     this.#fresh.push(address)
     if (this.#fresh.length + (this.#sorted?.length ?? 0) < RUN_KEYS) return
     this.#runs.push(this.#sortFresh() as KeyRun)
@@ -103,7 +103,7 @@ export class OrderedKeys {
 
   #sortFresh(): KeyRun | null {
     if (this.#fresh.length === 0) return this.#sorted
-    const fresh = new KeyRun(this.#arena, sortKeys(this.#arena, this.#fresh))
+    const fresh = new KeyRun(this.#arena, this.#arena.sorted(this.#fresh))
     this.#fresh = []
     if (this.#sorted === null) {
       this.#sorted = fresh

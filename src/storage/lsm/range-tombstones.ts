@@ -57,6 +57,13 @@ export class RangeTombstoneSet {
     return fragment >= 0 && version <= (this.#versions[fragment] as number)
   }
 
+  /** The version up to which the keys from `key` to `end` are dropped, or -1. A null `end` means no upper bound. */
+  fragmentAt(key: ByteString): { readonly end: ByteString | null; readonly version: number } {
+    if (this.#bounds.length === 0) this.#buildFragments()
+    const fragment = this.#fragmentOf(key)
+    return { end: this.#bounds[fragment + 1] ?? null, version: this.#versions[fragment] ?? -1 }
+  }
+
   /** The last fragment that begins at or before `key`, or -1. */
   #fragmentOf(key: ByteString): number {
     let low = 0

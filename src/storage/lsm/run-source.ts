@@ -79,6 +79,11 @@ export class RunSource implements MergeSource {
     return this.#key === null ? this.block.compareKey(this.#position, key, 0) < 0 : this.#key < key
   }
 
+  /** False while only the key is known, and `block` has yet to be read. */
+  get hasBlock(): boolean {
+    return this.#block !== null
+  }
+
   /** The current block. */
   get block(): SSTableBlock {
     this.#block ??= (this.#parts[this.#part] as RunPart).block(0)

@@ -10,7 +10,8 @@ import { bytesPerSync } from '../sync-interval.ts'
 import { BLOCK_BYTES, BlockBuilder, LARGE_BYTES, type SSTableBlock } from './block.ts'
 import { buildBloomFilter } from './bloom-filter.ts'
 import { sstableName } from './file-names.ts'
-import { hashKey } from './hash.ts'
+import { hashKeyBytes } from './hash.ts'
+import type { RecordView } from './record-view.ts'
 import {
   encodeFooter,
   encodeIndex,
@@ -54,9 +55,9 @@ export class SSTableOutputs {
     return this.#finishedBytes + (this.#writer?.size ?? 0)
   }
 
-  add(key: ByteString, version: number, value: Buffer | null): void {
+  add(record: RecordView): void {
     const writer = this.#writer ?? this.#open()
-    writer.add(key, version, value)
+    writer.add(record)
     if (writer.size >= this.#plan.tableBytes) this.#finishTable()
   }
 
@@ -122,6 +123,7 @@ class SSTableWriter {
   #minVersion = Number.MAX_SAFE_INTEGER
   #maxVersion = 0
   #smallest: ByteString | null = null
+  /** The last key of the finished blocks. */
   #largest: ByteString = ''
 
   constructor(file: JobFile, name: string, blockBytes: number, cleanVersion: number) {
@@ -135,31 +137,29 @@ class SSTableWriter {
     return this.#written + this.#buffered.size + this.#block.size
   }
 
-  add(key: ByteString, version: number, value: Buffer | null): void {
+  add(record: RecordView): void {
     // Reading a small record must not require reading a large one with it.
-    if (this.#block.count > 0 && value !== null && value.length > LARGE_BYTES) this.#endBlock()
-    this.#extendRange(key, key)
-    this.#block.add(key, version, value)
-    this.#count(hashKey(key), version)
-    if (value === null) this.#deletions++
+    if (record.valueLength > LARGE_BYTES) this.#endBlock()
+    if (this.#block.count === 0) this.#beginBlock(record.key)
+    this.#block.add(record)
+    this.#count(hashKeyBytes(record.bytes, record.keyStart, record.keyEnd), record.version)
+    if (record.valueLength < 0) this.#deletions++
     if (this.#block.size >= this.#blockBytes) this.#endBlock()
   }
 
   addBlock(block: SSTableBlock): void {
     this.#endBlock()
-    this.#extendRange(block.key(0), block.key(block.count - 1))
+    this.#beginBlock(block.key(0))
+    this.#largest = block.key(block.count - 1)
     for (let at = 0; at < block.count; at++) this.#count(block.keyHash(at), block.version(at))
     this.#deletions += block.deletions()
     this.#writeBlock(block)
   }
 
-  /** The keys from `first` to `last` come next. */
-  #extendRange(first: ByteString, last: ByteString): void {
+  #beginBlock(first: ByteString): void {
     assert(this.#smallest === null || first > this.#largest, 'SSTable keys must be in ascending order')
-    if (this.#block.count === 0)
-      this.#separators.push(this.#smallest === null ? '' : separatorBetween(this.#largest, first))
+    this.#separators.push(this.#smallest === null ? '' : separatorBetween(this.#largest, first))
     this.#smallest ??= first
-    this.#largest = last
   }
 
   #count(hash: number, version: number): void {
@@ -211,7 +211,9 @@ class SSTableWriter {
   }
 
   #endBlock(): void {
-    if (this.#block.count > 0) this.#writeBlock(this.#block.finish())
+    if (this.#block.count === 0) return
+    this.#largest = this.#block.lastKey
+    this.#writeBlock(this.#block.finish())
   }
 
   #writeBlock({ bytes, crc }: { readonly bytes: Buffer; readonly crc: number }): void {

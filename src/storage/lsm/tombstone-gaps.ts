@@ -7,6 +7,7 @@
  * memory; forgetting one costs only another scan.
  */
 import type { ByteString } from '../../lib/bytes.ts'
+import { compareBytes } from './key-search.ts'
 
 /** A shorter sequence of tombstones is as fast to scan as to look up. */
 export const TOMBSTONES_MIN = 64
@@ -25,8 +26,17 @@ export class TombstoneGaps {
   /** Sorted, and never adjacent. */
   #gaps: Gap[] = []
 
-  get isEmpty(): boolean {
-    return this.#gaps.length === 0
+  /** Whether a gap has the key that is the bytes [start, end). */
+  has(bytes: Buffer, start: number, end: number): boolean {
+    let low = 0
+    for (let high = this.#gaps.length; low < high;) {
+      const middle = (low + high) >>> 1
+      const { from, to } = this.#gaps[middle] as Gap
+      if (compareBytes(bytes, start, end, to, 0) >= 0) low = middle + 1
+      else if (compareBytes(bytes, start, end, from, 0) < 0) high = middle
+      else return true
+    }
+    return false
   }
 
   /** The lowest key at or after `key` that is not known to be deleted. */

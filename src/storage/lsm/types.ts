@@ -3,7 +3,7 @@
  * shard. Its write-ahead log is the Raft log. Keys are ByteStrings (one code unit per byte, compared as bytes).
  */
 
-import type { BlockingReads, FetchPlan, RecordBytes, Row, RowRange } from '../../engine/state/store.ts'
+import type { BlockingReads, FetchPlan, Row, RowRange } from '../../engine/state/store.ts'
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -219,7 +219,8 @@ export interface Store extends StateView {
    * must never change. Every read sees it at once, as after put().
    */
   putHot(key: ByteString, value: Buffer): void
-  putBytes(record: RecordBytes): void
+  /** Like put(), for each record of a record block (lib/record-block.ts). Their keys may be in any order. */
+  putBlock(block: Buffer): void
   /** Writes a range tombstone for [from, to). Compaction removes the keys; the caller must never read them again. */
   dropRange(from: ByteString, to: ByteString): void
   /** Completes the current entry, so the state is consistent as of `index`. Seals happen only at such a boundary. */

@@ -1,5 +1,6 @@
 /** Varints (unsigned LEB128, up to 2^53 - 1), and a byte writer and reader for the store's codecs. */
 import { assert } from '../../lib/assert.ts'
+import { copyBytes, dataViewOf } from '../../lib/byte-ranges.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { readU32, readU64, writeU32, writeU64 } from '../../lib/bytes.ts'
 import { writeVarint } from '../../lib/varint.ts'
@@ -11,10 +12,17 @@ const VARINT_MAX_SIZE = 8
 /** A growable output buffer. */
 export class VarintWriter {
   #buffer: Buffer
+  #words: DataView
   #size = 0
 
   constructor(capacity = 256) {
     this.#buffer = Buffer.allocUnsafe(capacity)
+    this.#words = dataViewOf(this.#buffer)
+  }
+
+  /** It begins with the `size` bytes that are written, and is valid until the next write. */
+  get words(): DataView {
+    return this.#words
   }
 
   get size(): number {
@@ -51,6 +59,13 @@ export class VarintWriter {
     this.#size += bytes.length
   }
 
+  /** The bytes [start, end) of `from`. */
+  copy(from: DataView, start: number, end: number): void {
+    this.#room(end - start)
+    copyBytes(this.#words, this.#size, from, start, end)
+    this.#size += end - start
+  }
+
   /** Length, then bytes. */
   sizedText(text: ByteString): void {
     this.varint(text.length)
@@ -71,6 +86,7 @@ export class VarintWriter {
     const grown = Buffer.allocUnsafe(Math.max(this.#buffer.length * 2, this.#size + size))
     grown.set(this.view())
     this.#buffer = grown
+    this.#words = dataViewOf(grown)
   }
 }
 

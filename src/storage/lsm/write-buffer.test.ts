@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { RecordBatch } from '../../lib/record-batch.ts'
 import { orThrow } from '../../testing/or-throw.ts'
 import { numberedKey, StoreFixture } from '../../testing/storage/store-fixture.ts'
 import type { Row, Store } from './types.ts'
@@ -33,7 +34,9 @@ test('C4: a later write of the same key replaces the buffered row', () => {
   store.put('deleted', null)
   store.put('put', SECOND)
   assert.deepEqual([store.get('deleted'), store.get('put')], [null, SECOND])
-  store.putBytes({ key: Buffer.from('bytes'), keyLength: 5, value: SECOND, start: 0, end: SECOND.length })
+  const batch = new RecordBatch()
+  batch.add('bytes', SECOND)
+  store.putBlock(batch.written)
   fixture.commit(1)
   assert.deepEqual(fixture.rows(), [
     { key: 'bytes', value: SECOND },

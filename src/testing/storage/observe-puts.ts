@@ -7,7 +7,7 @@ import type { Store } from '../../storage/lsm/types.ts'
 export function observePuts(store: Store, observe: Store['put']): void {
   const put = store.put.bind(store)
   const putHot = store.putHot.bind(store)
-  const putBytes = store.putBytes.bind(store)
+  const putBlock = store.putBlock.bind(store)
   store.put = (key, value) => {
     put(key, value)
     observe(key, value)
@@ -16,8 +16,8 @@ export function observePuts(store: Store, observe: Store['put']): void {
     putHot(key, value)
     observe(key, value)
   }
-  store.putBytes = (record) => {
-    putBytes(record)
-    putDecoded({ put: (key, value) => observe(key, value && Buffer.from(value)) }, record)
+  store.putBlock = (block) => {
+    putBlock(block)
+    putDecoded({ put: (key, value) => observe(key, value && Buffer.from(value)) }, block)
   }
 }

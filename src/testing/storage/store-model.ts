@@ -8,6 +8,7 @@ import assert from 'node:assert/strict'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
+import { RecordBatch } from '../../lib/record-batch.ts'
 import type { VisitValue } from '../../storage/lsm/types.ts'
 import {
   MISS,
@@ -330,16 +331,23 @@ export class StoreModel {
 
   #applyToStore(changes: readonly Change[], index: number): void {
     const { store } = this.fixture
-    for (const [at, change] of changes.entries()) {
-      if (change.kind !== 'put') store.dropRange(change.from, change.to)
-      else if (change.value === null || (index + at) % 3 === 0) store.put(change.key, change.value)
-      else if (index % 2 === 0) store.putHot(change.key, change.value)
-      else {
-        const { key, value } = change
-        const keyLength = key.length
-        store.putBytes({ key: Buffer.from(key, 'latin1'), keyLength, value, start: 0, end: value.length })
-      }
+    const batch = new RecordBatch()
+    const putBatch = (): void => {
+      if (batch.count > 0) store.putBlock(batch.written)
+      batch.clear()
     }
+    for (const [at, change] of changes.entries()) {
+      const isAlone = (index + at) % 3 === 0
+      if (change.kind === 'put' && !isAlone && index % 2 === 1) {
+        batch.add(change.key, change.value)
+        continue
+      }
+      putBatch()
+      if (change.kind !== 'put') store.dropRange(change.from, change.to)
+      else if (change.value === null || isAlone) store.put(change.key, change.value)
+      else store.putHot(change.key, change.value)
+    }
+    putBatch()
     store.endEntry(index, 1 + Math.floor(index / 100))
   }
 
