@@ -22,7 +22,7 @@
  *   npm run bench -- --grants           point statements through a grant and a policy, against root's (grants-bench.ts)
  *   npm run bench -- --ddl              schema changes among 250 tables, compared with PostgreSQL (ddl-bench.ts)
  *   npm run bench -- --changes          commits of 4,000 to 20,000 rows on three nodes (changes-bench.ts)
- *   npm run bench -- --large            large transactions on a million rows, against PostgreSQL (large-bench.ts)
+ *   npm run bench -- --large            bulk work on a million rows, against PostgreSQL (large-bench.ts)
  *   npm run bench -- --migrations       a load, new constraints and indexes, against PostgreSQL (migrations-bench.ts)
  *   npm run bench -- --copy             COPY of five million rows, compared with PostgreSQL (copy-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
@@ -56,11 +56,11 @@
  * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
  * --routines splits each round into three of one second.
  * --ddl takes --rounds N, --turns OTHER and --queries WORD,WORD…, which selects cases by name.
- * --large and --migrations take --rounds N or --once (one run without a warm-up), --rows N, --nodes 1|3, --memory SIZE
- * and --queries ID,ID…. The cases of --large are update,insert,delete,all,3000,5000,15000,wide. Those of --migrations
- * are load,json,fk,fk-indexed,check,not-null,index,text,unique,concurrently,index-block,fk-block,gin. Its servers have
- * default settings, unless --cached gives both a cache that holds the table and turns off PostgreSQL's parallel
- * workers.
+ * --large and --migrations take --rounds N or --once (one run without a warm-up), --rows N, --nodes 1|3, --memory SIZE,
+ * --turns OTHER and --queries ID,ID…. The cases of --large are index,text,update,insert,delete,all,copy,load,3000,5000,
+ * 15000,wide. Those of --migrations are load,json,fk,fk-indexed,check,not-null,index,text,unique,concurrently,
+ * index-block,fk-block,gin. Its servers have default settings, unless --cached gives both a cache that holds the table
+ * and turns off PostgreSQL's parallel workers.
  * --redis-cluster, --scale-out, --changes, --replication and --grants take --rounds N.
  */
 
@@ -198,6 +198,7 @@ function bench(): Promise<readonly object[]> {
   const print = console.log
   const seconds = quick ? 1 : 3
   const share = quick ? 0.1 : 1
+  const queries = values.queries?.split(',')
   const [rounds, minutes] = [positive('rounds', values.transactions ? 3 : 5), positive('minutes')]
   if (values.shards) return shardsBench({ others: turns, rounds, ms: quick ? 300 : 2_000 }, share, print)
   if (values['redis-cluster']) return redisClusterBench(rounds, quick ? 300 : 2_000, print)
@@ -207,7 +208,7 @@ function bench(): Promise<readonly object[]> {
   if (values.changes) return changesBench(rounds, print)
   if (values.large || values.migrations) {
     const [rows, nodes] = [positive('rows', MILLION * share), positive('nodes')]
-    const options = { rounds, isOnce: values.once, rows, nodes, queries: values.queries?.split(',') }
+    const options = { rounds, isOnce: values.once, rows, nodes, queries, other: turns[0] }
     return values.large
       ? largeBench({ ...options, memory: values.memory ?? '512mb' }, print)
       : migrationsBench({ ...options, memory: values.memory ?? '0', isCached: values.cached }, print)
@@ -215,10 +216,7 @@ function bench(): Promise<readonly object[]> {
   if (values.replication) return replicationBench(rounds, print)
   if (values.grants) return grantsBench(rounds, print)
   if (values.routines) return routinesBench({ other: turns[0], rounds: rounds * seconds, seconds: 1 }, print)
-  if (values.ddl) {
-    const queries = values.queries?.split(',')
-    return ddlBench({ rounds, partitions: 1_000 * share, queries, other: turns[0] }, print)
-  }
+  if (values.ddl) return ddlBench({ rounds, partitions: 1_000 * share, queries, other: turns[0] }, print)
   if (values.app || values.transactions) return applicationBench(rounds, share)
   if (values.bullmq) return bullmqBench({ rounds, jobs: 5_000 * share, other: turns[0] }, print)
   if (turns.length > 0) return interleavedBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)

@@ -159,7 +159,7 @@ function comparedCase({ name, text, answer, isInBlock, before, after }: Migratio
     name,
     run: async (server) => {
       if (before) await prepare(server, ...before)
-      const run = await measure(server, { text, answer, isInBlock, otherWrite: OTHER_WRITE })
+      const run = await measure(server, { text, answer, isInBlock, otherWrites: [OTHER_WRITE] })
       if (after) await prepare(server, ...after)
       return run
     },

@@ -14,8 +14,8 @@ import { pause } from '../../testing/processes/wait.ts'
 export interface ProbeTargets {
   /** Each gets GET and SET in alternation. */
   readonly redisPorts: readonly number[]
-  /** `text` must update one row. */
-  readonly writer: { readonly port: number; readonly user: string; readonly text: string }
+  /** It sends `texts` in turn, each of which must change one row. `$n` in them is a new number each time. */
+  readonly writer: { readonly port: number; readonly user: string; readonly texts: readonly string[] }
 }
 
 export interface LongestWaits {
@@ -46,11 +46,12 @@ export async function withStallProbes<T extends object>(
 }
 
 async function probe({ redisPorts, writer }: ProbeTargets, parent: MessagePort): Promise<void> {
-  const { port, user, text } = writer
+  const { port, user, texts } = writer
   const client = await WireClient.open({ host: '127.0.0.1', port }, { user, database: 'postgres' })
+  let sent = 0
   const write = async (): Promise<void> => {
-    const answer = await client.query(text)
-    assert.ok('tag' in answer && answer.tag === 'UPDATE 1', JSON.stringify(answer))
+    const answer = await client.query((texts[sent % texts.length] as string).replaceAll('$n', `${++sent}`))
+    assert.ok('tag' in answer && answer.tag.endsWith(' 1'), JSON.stringify(answer))
   }
   const loads = await Promise.all(redisPorts.map((each) => RespLoad.open(each, 1)))
   await write()
