@@ -107,8 +107,8 @@ test('Q11: the plans of running queries count for the node', async () => {
 
 extendedTest('Q11: a long expression counts for the node, also in a query on one table', async () => {
   const node = await withOneRow()
-  const text = `SELECT GREATEST(${list(30_000, () => 'k')}) FROM one`
-  const outcomes = await Promise.all(Array.from({ length: 20 }, () => node.message(text)))
+  const text = `SELECT GREATEST(${list(15_000, () => 'k')}) FROM one`
+  const outcomes = await Promise.all(Array.from({ length: 40 }, () => node.message(text)))
   assert.equal(outcomes[0], 'rows')
   assert.match(`${outcomes.at(-1)}`, /limit queriesBytes/)
   assert.equal(await node.message(text), 'rows')
