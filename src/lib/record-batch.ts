@@ -96,9 +96,14 @@ export class RecordBatch {
 
   /** Adds the record at position `at` of another batch. */
   addFrom(other: RecordBatch, at: number): void {
-    const start = this.size
-    this.copy(other.view, other.keyStart(at) - 4, other.valueEnd(at))
-    this.#enter(start)
+    this.addEncoded(other.view, other.keyStart(at) - 4, other.valueEnd(at))
+  }
+
+  /** Adds the whole record that is the bytes [start, end) of `from`. */
+  addEncoded(from: DataView, start: number, end: number): void {
+    const offset = this.size
+    this.copy(from, start, end)
+    this.#enter(offset)
   }
 
   /** Appends `length` bytes for the caller to fill, and returns their offset. It may replace `bytes` and `view`. */

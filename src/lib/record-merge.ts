@@ -18,10 +18,12 @@ function compareCursors(a: SortedCursor, b: SortedCursor): number {
 /** The caller moves the cursors, so it can wait for the disk in between. */
 export class RecordMerge<Cursor extends SortedCursor> {
   readonly #heap: Cursor[]
+  readonly #sign: number
 
-  /** Each cursor must be at a record. */
-  constructor(cursors: readonly Cursor[]) {
-    this.#heap = cursors.toSorted((a, b) => compareCursors(a, b) || a.rank - b.rank)
+  /** Each cursor must be at a record. In reverse, they move down, and the highest key comes first. */
+  constructor(cursors: readonly Cursor[], isReverse = false) {
+    this.#sign = isReverse ? -1 : 1
+    this.#heap = cursors.toSorted((a, b) => (this.#precedes(a, b) ? -1 : 1))
   }
 
   /** The number of cursors that have not ended. */
@@ -37,7 +39,7 @@ export class RecordMerge<Cursor extends SortedCursor> {
   /** The cursor that would be the top without it. */
   get second(): Cursor | undefined {
     const [, left, right] = this.#heap
-    return right !== undefined && precedes(right, left as Cursor) ? right : left
+    return right !== undefined && this.#precedes(right, left as Cursor) ? right : left
   }
 
   /** Restores the order once the top cursor has moved: to another record, or else to the end of its run. */
@@ -47,15 +49,15 @@ export class RecordMerge<Cursor extends SortedCursor> {
     if (heap.length === 0) return
     let at = 0
     for (let child = 1; child < heap.length; child = 2 * at + 1) {
-      if (child + 1 < heap.length && precedes(heap[child + 1] as Cursor, heap[child] as Cursor)) child++
-      if (precedes(cursor, heap[child] as Cursor)) break
+      if (child + 1 < heap.length && this.#precedes(heap[child + 1] as Cursor, heap[child] as Cursor)) child++
+      if (this.#precedes(cursor, heap[child] as Cursor)) break
       heap[at] = heap[child] as Cursor
       at = child
     }
     heap[at] = cursor
   }
-}
 
-function precedes(a: SortedCursor, b: SortedCursor): boolean {
-  return (compareCursors(a, b) || a.rank - b.rank) < 0
+  #precedes(a: SortedCursor, b: SortedCursor): boolean {
+    return (this.#sign * compareCursors(a, b) || a.rank - b.rank) < 0
+  }
 }

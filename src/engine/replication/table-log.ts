@@ -53,8 +53,8 @@ export function discardEntries(table: TableDefinition, { key, bytes }: ReturnedR
 }
 
 /** Whether a row of a write set was inserted by its transaction, even if a committed row had its key. */
-export function isInserted(bytes: Buffer): boolean {
-  return bornOf(bytes) >= PROVISIONAL_SEQ
+export function isInserted(bytes: Buffer, start = 0): boolean {
+  return bornOf(bytes, start) >= PROVISIONAL_SEQ
 }
 
 /** The storage keys of the entries that a row must not share with another. */

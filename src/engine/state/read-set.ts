@@ -36,6 +36,11 @@ export class ReadSet {
     return true
   }
 
+  /** Like add(), for a key that is asked for once. It is not hashed, so has() may not find it. */
+  append(key: ByteString): void {
+    this.#keys[this.size++] = key
+  }
+
   keys(): ByteString[] {
     return this.#keys.slice(0, this.size)
   }

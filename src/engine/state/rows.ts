@@ -123,6 +123,12 @@ export class Rows {
     return staged === undefined ? this.#stored.get(key) : staged
   }
 
+  /** Like get(), for each of the many rows that a read command asks for once. It is charged as a first read. */
+  getOnce(key: ByteString): Buffer | null {
+    const staged = this.#staged(key)
+    return staged === undefined ? this.#stored.getOnce(key) : staged
+  }
+
   /** Like get(), with the same charge, for a row that successive writes of an entry read. It is looked up once. */
   getRepeated(key: ByteString): Buffer | null {
     const staged = this.#staged(key)

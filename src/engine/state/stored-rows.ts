@@ -80,6 +80,13 @@ export class StoredRows {
     return value
   }
 
+  getOnce(key: ByteString): Buffer | null {
+    this.#whole.append(key)
+    const value = this.#wholeValue(key)
+    this.#charge(key, value, true, Number.POSITIVE_INFINITY)
+    return value
+  }
+
   getRepeated(key: ByteString): Buffer | null {
     const isFirst = this.#whole.add(key)
     if (this.repeated?.key !== key) this.repeated = { key, value: this.#wholeValue(key) }

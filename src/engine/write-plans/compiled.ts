@@ -67,6 +67,8 @@ export type CompiledInsert = {
   readonly conflict: CompiledConflict | null
   readonly source: CompiledTarget | null
   readonly basis: ReadBasis | null
+  /** L2: only in a local run without `conflict`. It gets the checked rows, and tells whether it has taken them. */
+  readonly takes?: (rows: readonly Tuple[]) => boolean
   readonly checks?: readonly CompiledCheck[] | undefined
 }
 

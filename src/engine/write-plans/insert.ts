@@ -41,6 +41,7 @@ export function insertRows(
     if (plan.checks !== undefined) checkPolicies(row, plan.checks, rows.shape, frame)
     checkRow(row, rows, frame.context)
   })
+  if (plan.takes?.(made)) return { changed: [], returned: [] }
   const effect =
     plan.conflict === null ? insertAll(rows, made) : new Upsert(rows, plan.conflict, frame).run(made)
   // Only the encoded rows outlive the statement.

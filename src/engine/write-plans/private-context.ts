@@ -9,7 +9,7 @@ import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { keyTypesOf } from '../../sql/rows/layout.ts'
-import { countedSize, fillXmin, seqOf } from '../../sql/rows/row-codec.ts'
+import { bornOf, countedSize, fillXmin, seqOf } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kindAt, kinds, type TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
@@ -74,7 +74,8 @@ export class PrivateContext implements WriteContext {
   readonly isDeferred: WriteContext['isDeferred']
   readonly skipsActions: WriteContext['skipsActions']
   /** The committed rows, without the write set. */
-  readonly committed: Pick<Rows, 'get' | 'need'>
+  readonly committed: Pick<Rows, 'get' | 'getOnce' | 'need' | 'needEach' | 'range'>
+  readonly writeSet: WriteSet
   readonly stampMs: number
   readonly engineLevel: number
   readonly isMetered = true
@@ -87,7 +88,6 @@ export class PrivateContext implements WriteContext {
   readonly #transactionId: number
   readonly #withoutXmin: Buffer[] = []
   readonly #store: LayeredStore
-  readonly #writeSet: WriteSet
   readonly #hasChangedSchema: boolean
   readonly #statement: PrivateState['statement']
   readonly #committedDefinitions: Definitions
@@ -102,7 +102,7 @@ export class PrivateContext implements WriteContext {
     base.merges.beginWrite()
     this.hasTransactionIds = base.hasTransactionIds
     this.#transactionId = transactionId
-    this.#writeSet = writeSet
+    this.writeSet = writeSet
     this.#hasChangedSchema = hasChangedSchema
     this.#statement = state.statement
     this.engineLevel = base.engineLevel
@@ -117,7 +117,7 @@ export class PrivateContext implements WriteContext {
     this.stampMs = base.stampMs
     this.forecast =
       base.engineLevel >= LARGE_COMMITS_LEVEL
-        ? new CommitForecast(base.meter, this.tables, this.#writeSet)
+        ? new CommitForecast(base.meter, this.tables, this.writeSet)
         : null
   }
 
@@ -199,17 +199,17 @@ export class PrivateContext implements WriteContext {
 
   boundRange(from: ByteString, to: ByteString, most: number): ByteString {
     let count = 0
-    for (const { key } of this.#writeSet.range(from, to)) if (count++ === most) return key
+    for (const { key } of this.writeSet.range(from, to)) if (count++ === most) return key
     return to
   }
 
   /** Staged keys are final. A private table has no others, and those that the cluster assigns later are all higher. */
   hiddenKeyIn(table: number): number {
-    return this.tables.takeIds(this.stampMs, 1) - (this.#writeSet.isPrivate(table) ? PROVISIONAL_SEQ : 0)
+    return this.tables.takeIds(this.stampMs, 1) - (this.writeSet.isPrivate(table) ? PROVISIONAL_SEQ : 0)
   }
 
   checkFiles(table: TableDefinition, row: Tuple): void {
-    if (this.engineLevel >= FILES_LEVEL && this.#writeSet.isPrivate(table.id))
+    if (this.engineLevel >= FILES_LEVEL && this.writeSet.isPrivate(table.id))
       checkWithoutStoredFiles(table, row)
   }
 
@@ -226,7 +226,7 @@ export class PrivateContext implements WriteContext {
     }
     // The rest are unchanged rows that have entered a new index.
     for (const [key, tokens] of noted) {
-      const record = this.#writeSet.get(key)
+      const record = this.writeSet.get(key)
       if (record !== undefined) written.push([key, { ...record, tokens }])
     }
     return written
@@ -361,13 +361,15 @@ export class LayeredStore implements EngineStore {
   #rowRecord(key: ByteString, bytes: Buffer | null): WrittenRecord {
     const replaced = this.stored.get(key)
     const replacedSeq = replaced ? seqOf(replaced) : 0
-    if (this.forecast === null) return { bytes, replacedSeq }
+    const replacedBorn = replaced ? bornOf(replaced) : 0
+    if (this.forecast === null) return { bytes, replacedSeq, replacedBorn }
     const replacedBytes = replaced ? countedSize(replaced) : 0
     const { sharePerRow, newSharePerRow } = this.forecast
     const earlier = replaced === undefined ? this.#writeSet.get(key)?.commitShare : undefined
     const grown = earlier === undefined ? 0 : earlier + newSharePerRow
     const commitShare = Math.max(sharePerRow, grown, replacedBytes / limits.sqlFoundBytes)
-    return { bytes, replacedSeq, replacedBytes, commitShare, commitCost: this.forecast.costPerRow }
+    const commitCost = this.forecast.costPerRow
+    return { bytes, replacedSeq, replacedBorn, replacedBytes, commitShare, commitCost }
   }
 
   dropRange(): never {

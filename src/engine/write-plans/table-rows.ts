@@ -44,7 +44,7 @@ import {
 import { keyValuesOf } from './key-values.ts'
 import { chargedColumns } from './new-row.ts'
 import type { KeyedChange, ReturnedRow, RowChange } from './returned-rows.ts'
-import { FIRST_ROWS, sampleOf } from './sample.ts'
+import { FIRST_ROWS, loadInSteps, MORE_ROWS } from './sample.ts'
 import type { IndexShape, TableShape } from './table-shape.ts'
 import { keyNames, uniqueViolation } from './violations.ts'
 import { type WriteContext, xminIn } from './write-context.ts'
@@ -69,8 +69,6 @@ interface Step extends IndexedChange {
 
 const NO_INDEXES: readonly IndexShape[] = []
 const NO_ENTRIES: readonly IndexEntry[] = []
-/** Batches grow by at most this factor, because the next rows may be larger, or may exist where others did not. */
-const MORE_ROWS = 8
 
 export class TableRows {
   readonly #context: WriteContext
@@ -180,24 +178,9 @@ export class TableRows {
     return this.#expiredSeq > 0 && seqOf(bytes) <= this.#expiredSeq
   }
 
-  /**
-   * Loads the rows with these keys: a sample determines how many more can be fetched together. All of them stay in
-   * memory until the command ends, so their total size is limited.
-   */
+  /** Loads the rows with these keys. */
   needSome(keys: readonly ByteString[]): void {
-    const first = sampleOf(keys)
-    const firstBytes = this.#load(first)
-    if (first.length === keys.length) return this.#budget.takeFound(firstBytes)
-    let rowBytes = firstBytes / first.length
-    for (let at = 0; at < keys.length;) {
-      const most = MORE_ROWS * Math.max(at, FIRST_ROWS)
-      const room = Math.floor(this.#budget.foundBytesLeft / (rowBytes + 1) / 2)
-      const next = keys.slice(at, at + Math.max(FIRST_ROWS, Math.min(room, most)))
-      const size = this.#load(next)
-      this.#budget.takeFound(size)
-      at += next.length
-      rowBytes = Math.max(rowBytes, size / next.length)
-    }
+    loadInSteps(keys, this.#budget, (some) => this.#load(some))
   }
 
   /** Returns the size of the rows. All that are not in memory cause a single miss. */

@@ -17,7 +17,8 @@ export interface WrittenRecord {
   readonly bytes: Buffer | null
   /** The `_seq` of the committed row that it replaces; 0 if there is none, and for index entries. */
   readonly replacedSeq: number
-  /** The size of that row. */
+  /** The `born` and the size of that row. */
+  readonly replacedBorn?: number
   readonly replacedBytes?: number
   /** O16: the fraction of a command's limits that committing the row is expected to take. */
   readonly commitShare?: number
@@ -83,6 +84,8 @@ export interface TableWrites {
   /** The table has an id that only this transaction knows, and its commit stages the records. */
   readonly isPrivate: boolean
 }
+
+export type TableTotals = { -readonly [Name in keyof TableWrites]: TableWrites[Name] }
 
 export type WriteMeasure = 'changedRows' | 'changedBytes' | 'changedTokens' | 'commitShare' | 'heldBytes'
 
@@ -222,11 +225,8 @@ export class WriteSet {
         const freed = held === undefined ? 0 : heldBytesOf(key, held)
         supersededBytes += freed
         writes.heldBytes += heldBytesOf(key, record) - freed
-        if (kind === kinds.row) {
-          if (old !== undefined) countRow(writes, key, old, -1)
-          countRow(writes, key, record, 1)
-          writes.commitCost += addedCost(old, record)
-        } else if (old === undefined) writes.changedBytes += key.length
+        if (kind === kinds.row) countWrite(writes, key, old, record)
+        else if (old === undefined) writes.changedBytes += key.length
         if (kind === kinds.change) writes.hasReplaced = true
         // D3: a row that was inserted and deleted again.
         if (kind === kinds.facts) writes.changedBytes += record.bytes?.length ?? 0
@@ -308,11 +308,23 @@ function addedCost(
 }
 
 /** The older record describes the committed row, but a new index can add to that row's tokens. */
-function merged(
-  { replacedSeq, replacedBytes = 0, commitShare: firstShare = 0, tokens: first }: WrittenRecord,
+export function merged(
+  {
+    replacedSeq,
+    replacedBorn = 0,
+    replacedBytes = 0,
+    commitShare: firstShare = 0,
+    tokens: first,
+  }: WrittenRecord,
   { bytes, commitShare = 0, tokens = first }: WrittenRecord,
 ): WrittenRecord {
-  const record = { bytes, replacedSeq, replacedBytes, commitShare: Math.max(firstShare, commitShare) }
+  const record = {
+    bytes,
+    replacedSeq,
+    replacedBorn,
+    replacedBytes,
+    commitShare: Math.max(firstShare, commitShare),
+  }
   if (tokens === undefined) return record
   const removed = replacedSeq === 0 ? 0 : (tokens.isRecount ? tokens : (first ?? tokens)).removed
   // A second change of the tokens was not compared with the committed row.
@@ -320,16 +332,30 @@ function merged(
   return { ...record, tokens: { removed, added: tokens.added, kept } }
 }
 
+/** Counts a row whose earlier record is `old`. The row is the first `size` bytes of the record's. */
+export function countWrite(
+  totals: TableTotals,
+  key: ByteString,
+  old: WrittenRecord | undefined,
+  record: WrittenRecord,
+  size = record.bytes?.length,
+): void {
+  if (old !== undefined) countRow(totals, key, old, -1)
+  countRow(totals, key, record, 1, size)
+  totals.commitCost += addedCost(old, record)
+}
+
 /** Adds a row to the totals, or with a `sign` of -1 subtracts it. */
 function countRow(
-  totals: { -readonly [Name in keyof TableWrites]: TableWrites[Name] },
+  totals: TableTotals,
   key: ByteString,
   record: WrittenRecord,
   sign: 1 | -1,
+  size?: number,
 ): void {
   const { bytes, replacedSeq, commitShare = 0, tokens } = record
   totals.addedRows += sign * (Number(bytes !== null) - Number(replacedSeq > 0))
-  totals.changedBytes += sign * rowBytesOf(key, record)
+  totals.changedBytes += sign * rowBytesOf(key, record, size)
   if (tokens !== undefined)
     totals.changedTokens += sign * (tokens.removed + tokens.added - (tokens.kept ?? 0))
   const isDiscarded = bytes === null && replacedSeq === 0
@@ -342,9 +368,9 @@ function countRow(
 }
 
 /** A deleted row counts with the size that it had. */
-function rowBytesOf(key: ByteString, { bytes, replacedBytes }: WrittenRecord): number {
+function rowBytesOf(key: ByteString, { bytes, replacedBytes }: WrittenRecord, size?: number): number {
   if (bytes === null && replacedBytes) return keySuffix(key).length + replacedBytes
-  return key.length + (bytes === null ? 0 : countedSize(bytes))
+  return key.length + (bytes === null ? 0 : countedSize(bytes, size))
 }
 
 function heldBytesOf(key: ByteString, record: WrittenRecord): number {

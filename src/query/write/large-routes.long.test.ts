@@ -17,6 +17,7 @@ import { fieldsOf } from '../../testing/postgres/wire-client.ts'
 import type { RowList } from '../../testing/queries/sql-node.ts'
 import { Holder } from '../locks/holder.ts'
 import { PausedQueries } from '../runtime/paused-queries.ts'
+import { Batcher } from '../transaction/batcher.ts'
 import { TableAppender } from '../transaction/table-appender.ts'
 import { RowLocker } from './row-locker.ts'
 
@@ -183,13 +184,13 @@ test('L2: under repeatable read, a large statement fails on a row that has chang
 test('L2: a statement can be canceled between its batches', async (t) => {
   const [a] = await open(...CHILDREN)
   const connection = await a.connection()
-  const { change } = TableRows.prototype
+  const { measure } = Batcher.prototype
   const runs = t.mock.method(
-    TableRows.prototype,
-    'change',
-    function (this: TableRows, ...args: Parameters<typeof change>) {
+    Batcher.prototype,
+    'measure',
+    function (this: Batcher, ...args: Parameters<typeof measure>) {
       if (runs.mock.callCount() === 4) connection.cancel()
-      return change.apply(this, args)
+      return measure.apply(this, args)
     },
   )
   for (const sql of ['UPDATE t SET v = 1', 'DELETE FROM c']) {

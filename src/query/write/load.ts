@@ -15,7 +15,6 @@ import { foreignKeysOf, type TableDefinition } from '../../sql/schema/definition
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isCheckedAfterWrites } from '../../sql/schema/index-keys.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
-import { cached } from '../runtime/cached.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { mayBeLarge } from '../transaction/obstacles.ts'
 import {
@@ -28,7 +27,7 @@ import {
 import { type MakeRow, TableAppender } from '../transaction/table-appender.ts'
 import { currentTable, type TransactionWork, workOf } from '../transaction/work.ts'
 import { lock, releaseLocks, unlessBusy } from '../waits.ts'
-import { assignmentsOf, type TransactionWriter } from './writer.ts'
+import { formOf, type TransactionWriter } from './writer.ts'
 
 /** Code may read the table, and some keys must hold only at the statement's end: a row may come before its parent. */
 function takesAppends(table: TableDefinition): boolean {
@@ -77,8 +76,6 @@ export function* beginLoad(run: TransactionWork, table: TableDefinition): Pauses
   yield* isPossible ? makePrivate(run, table) : releaseLocks(holder, lastCommand)
   return isPossible
 }
-
-const formOf = cached((cells: NewRowValues['cells']) => assignmentsOf(cells, (_row, { values }) => values))
 
 /** An INSERT that needs none of its rows again. Once it is large, it tries to begin a load with its first batch. */
 export class InsertLoad {

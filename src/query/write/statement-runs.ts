@@ -1,11 +1,20 @@
 /** StatementRuns: the local runs and other requests of one attempt of a query write. Its task waits meanwhile. */
 
 import type { Group } from '../../api/group.ts'
-import { keyspaceLock, type LockRequest, ownerLockOf, tableLock } from '../../engine/locks/lock-request.ts'
+import {
+  keyspaceLock,
+  type LockRequest,
+  ownerLockOf,
+  rowLock,
+  tableLock,
+} from '../../engine/locks/lock-request.ts'
+import { areFree, type WrittenBatch } from '../../engine/write-plans/batch-writer.ts'
+import type { PrivateContext } from '../../engine/write-plans/private-context.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import type { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
+import { KeySet } from '../../lib/key-set.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
@@ -27,7 +36,7 @@ import { ChangeSpace, ROW_BYTES, WRITTEN_ROWS } from './pending-changes.ts'
 /** The memory of a key in a set, apart from its bytes. */
 export const KEY_BYTES = 80
 
-export type PlanWork<T> = (tables: WritePlanTables, frame: EvalFrame) => T
+export type PlanWork<T> = (tables: WritePlanTables, frame: EvalFrame, local: PrivateContext) => T
 
 /** Runs `work` locally, with the clock of the statement, which has passed a read barrier or is about to. */
 export function runOnTables<T>(
@@ -36,7 +45,7 @@ export function runOnTables<T>(
   work: PlanWork<T>,
   keptBytes?: number,
 ): Pauses<T> {
-  const run: LocalWork<T> = (local, context) => work(planTables(local, call), { values: [], context })
+  const run: LocalWork<T> = (local, context) => work(planTables(local, call), { values: [], context }, local)
   return runLocally(call, run, { isFresh: true, keptBytes, nowMicros })
 }
 
@@ -116,6 +125,30 @@ export class StatementRuns {
     }
   }
 
+  /**
+   * Locks the keys of the batch that the last run has made, and adds it to the write set. Returns false instead if
+   * another transaction has taken one of them meanwhile.
+   */
+  *keep(table: TableDefinition, batch: WrittenBatch): Pauses<boolean> {
+    const { call, written } = this
+    const { locked, claimed, changes, records } = batch
+    this.memory.take(records.heldBytes, WRITTEN_ROWS)
+    yield* this.lockRows(
+      table,
+      locked.map((key) => rowLock(key, 'update')),
+    )
+    const isCurrent =
+      claimed.length === 0 || call.transaction.host.group.state.tables.changesOf(table.id) === changes
+    const isKept =
+      isCurrent ||
+      (yield* this.run((_tables, _frame, local) => claimed.every((keys) => areFree(local, keys))))
+    if (isKept) yield* this.request(call.transaction.keepBatch(batch, () => checkCanceled(call)))
+    this.memory.take(-records.heldBytes, WRITTEN_ROWS)
+    written.afterRun()
+    if (isKept) for (const key of batch.keys) written.keys.add(key)
+    return isKept
+  }
+
   /** L1: spills what has grown too large. */
   *makeRoom(): Pauses {
     if (this.#changes?.isSpillDue) yield* this.#changes.spill()
@@ -141,7 +174,7 @@ export class StatementRuns {
  */
 export class WrittenRows {
   /** The storage keys of the current batch. As in PostgreSQL, one statement writes a row only once. */
-  readonly keys = new Set<ByteString>()
+  readonly keys = new KeySet()
   /** The rows that `classic` has left as they were. They have no new `_seq` by which later batches could know them. */
   readonly #unchanged = new Set<ByteString>()
   #unchangedBytes = 0
@@ -175,7 +208,7 @@ export class WrittenRows {
   }
 
   isUnchanged(key: ByteString): boolean {
-    return this.#unchanged.has(key)
+    return this.#unchanged.size > 0 && this.#unchanged.has(key)
   }
 
   /** Whether a nested statement may have written any row. */

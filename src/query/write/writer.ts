@@ -5,6 +5,7 @@
 
 import type { StatementError } from '../../api/sql.ts'
 import { keyspaceLock, type LockRequest, rowLock } from '../../engine/locks/lock-request.ts'
+import { BatchWriter, type WrittenBatch } from '../../engine/write-plans/batch-writer.ts'
 import type {
   CompiledAssignment,
   CompiledInsert,
@@ -14,9 +15,11 @@ import { NewRow } from '../../engine/write-plans/new-row.ts'
 import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { KeyedChange, ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { changeRows } from '../../engine/write-plans/run.ts'
-import type { TableRows } from '../../engine/write-plans/table-rows.ts'
+import type { StatementEffect, TableRows } from '../../engine/write-plans/table-rows.ts'
+import type { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { KeySet } from '../../lib/key-set.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { RowMark } from '../../sql/binder/bound-query.ts'
 import { actionsRunCode, eventsOfOperation, withTriggerAssignments } from '../../sql/binder/fired-triggers.ts'
@@ -34,11 +37,12 @@ import type { Tuple, Value } from '../../sql/types/value.ts'
 import { tooExpensive } from '../../sql/write-format/row-limit.ts'
 import type { TransactionCall } from '../call.ts'
 import { mayReadAllRows } from '../privileges/row-security.ts'
+import { cached } from '../runtime/cached.ts'
 import { thrownFailure } from '../runtime/outcome.ts'
 import type { WaitingQuery } from '../runtime/query-requests.ts'
 import type { RunningStatement } from '../runtime/running-statement.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { Batcher, keptBatchBytes } from '../transaction/batcher.ts'
+import { Batcher, keptBatchBytes, rowsPerRun } from '../transaction/batcher.ts'
 import { KEPT_BYTES } from '../transaction/local-run.ts'
 import { isResourceError } from '../transaction/obstacles.ts'
 import { lock } from '../waits.ts'
@@ -58,7 +62,20 @@ import { type PlanWork, StatementRuns } from './statement-runs.ts'
 
 /** The violations of unique and exclusion constraints. */
 const DUPLICATE_STATES = ['23505', '23P01']
+/** The batch writer writes to the temporary file, which fewer rows than this share of a run do not repay. */
+const SMALLEST_BATCH = 1 / 8
+const NO_EFFECT: StatementEffect = { changed: [], returned: [] }
 const NO_INPUTS = { values: [], rows: [], keys: [], found: null }
+
+/** Offers the rows to the batch writer. Returns false if TableRows must write them. */
+type Offer = (write: (writer: BatchWriter) => WrittenBatch | null) => boolean
+
+interface WriteOutcome<T> {
+  readonly value: T
+  readonly batch: WrittenBatch | null
+  /** Those whose keys have yet to be enforced. */
+  readonly changes: readonly StoredChange[]
+}
 
 /** A row as it is, and as a write would leave it. */
 interface RowVersions {
@@ -113,6 +130,10 @@ export class TransactionWriter {
   readonly #escalated = new Map<number, string | null>()
   /** By the id of each table that the statement writes. Above read committed, a changed row is an error instead. */
   readonly #changedKeys = new Map<number, ChangedKeys>()
+  /** The writes whose rows the batch writer has given up on. It would probably do so again. */
+  readonly #unbatched = new Set<RowOperation>()
+  /** By table id: whether the operators lock all the rows that they write there FOR UPDATE. */
+  readonly #locksForUpdate = new Map<number, boolean>()
   /** The most rows that one step was to write. */
   #offeredRows = 0
 
@@ -222,7 +243,12 @@ export class TransactionWriter {
     return this.runs.run((tables) => tables.open(id, version).lockTable())
   }
 
-  needsLocks({ table, wait, isWritten }: RowMark): boolean {
+  needsLocks({ table, strength, wait, isWritten }: RowMark): boolean {
+    if (isWritten)
+      this.#locksForUpdate.set(
+        table.id,
+        strength === 'update' && this.#locksForUpdate.get(table.id) !== false,
+      )
     this.isPoll ||= wait === 'skip locked'
     return !(this.isLarge && isWritten && this.#isUnchanged(table))
   }
@@ -458,7 +484,7 @@ export class TransactionWriter {
       kind: 'insert',
       table: table.id,
       version: table.version,
-      forms: forms.map((cells) => assignmentsOf(cells, (_row, { values }) => values)),
+      forms: forms.map((cells) => formOf(cells)),
       conflict: conflict && {
         arbiter: conflict.arbiter,
         assignments: conflict.update && [],
@@ -467,12 +493,15 @@ export class TransactionWriter {
       source: null,
       basis: null,
     }
-    const { returned, conflicts } = yield* this.#write(write, rows.length, isPart, (tables, frame) => {
+    const outcome = yield* this.#write(write, rows.length, isPart, (tables, frame, offer) => {
       const conflicts: DeferredConflict[] = []
       const defer = (found: DeferredConflict): void => void conflicts.push(found)
-      const deferring = { ...plan, conflict: plan.conflict && { ...plan.conflict, defer } }
+      const takes = (made: readonly Tuple[]): boolean => offer((writer) => writer.insert(made))
+      const deferring = { ...plan, takes, conflict: plan.conflict && { ...plan.conflict, defer } }
       return { ...changeRows(tables, deferring, { ...NO_INPUTS, rows }, frame), conflicts }
     })
+    if ('records' in outcome) return given.map(() => NO_ROW)
+    const { returned, conflicts } = outcome
     this.count(write, returned.length)
     const prefix = runs.keyspaceOf(table).row('')
     const outcomes: (Tuple | RowConflict)[] = returned.map((row) => runs.kept(table, row))
@@ -494,18 +523,23 @@ export class TransactionWriter {
   ): Pauses<readonly (Tuple | null)[]> {
     const { table } = write
     const { runs } = this
-    const targets = new Map<ByteString, TargetRow>()
-    for (const row of given) if (this.#isUnwritten(table, row.key, write)) targets.set(row.key, row)
-    if (targets.size === 0) return given.map(() => null)
-    const keyOf = (row: Tuple): ByteString => row.at(ROW_KEY_COLUMN) as ByteString
+    const distinct = new KeySet()
+    const targets = given.filter(({ key }) => this.#isUnwritten(table, key, write) && distinct.add(key))
+    if (targets.length === 0) return given.map(() => null)
     const { cells } = given[0] as TargetRow
-    const assignments = assignmentsOf(cells, (row) => (targets.get(keyOf(row)) as TargetRow).values)
     const prefix = runs.keyspaceOf(table).row('')
-    const keys = [...targets.keys()].map((key) => key.slice(prefix.length))
     const takenOut = this.#takenOut.get(write)
-    const effect = yield* this.#write(write, keys.length, isPart, (tables, frame) => {
+    const effect = yield* this.#write(write, targets.length, isPart, (tables, frame, offer) => {
       // A locked row can still be gone, because it may have expired.
       const accepts = (bytes: Buffer): boolean => !runs.written.isEarlier(bytes)
+      const change = (writer: BatchWriter): WrittenBatch | null =>
+        write.verb === 'delete'
+          ? writer.delete(targets, accepts, this.#locksForUpdate.get(table.id) === true)
+          : writer.update(targets, formOf(cells), accepts)
+      if (offer(change)) return NO_EFFECT
+      const keys = targets.map(({ key }) => key.slice(prefix.length))
+      const byKey = new Map(targets.map(({ key, values }) => [key, values]))
+      const assignments = assignmentsOf(cells, (row) => byKey.get(row.at(ROW_KEY_COLUMN) as ByteString) ?? [])
       const target = { table: table.id, version: table.version, condition: null, accepts }
       const plan =
         write.verb === 'delete'
@@ -513,6 +547,10 @@ export class TransactionWriter {
           : ({ kind: 'update', target, assignments, rowCost: 0, takesOut: takenOut !== undefined } as const)
       return changeRows(tables, plan, { ...NO_INPUTS, keys }, frame)
     })
+    if ('records' in effect) {
+      const met = effect.keys.length === given.length ? null : new Set(effect.keys)
+      return given.map(({ key }) => (met === null || met.has(key) ? NO_ROW : null))
+    }
     const { changed, returned, replaced = returned } = effect
     this.count(write, changed.length)
     if (takenOut !== undefined) {
@@ -540,32 +578,61 @@ export class TransactionWriter {
     return given.map(({ key }) => written.get(key) ?? null)
   }
 
-  /** Leaves the foreign keys for later. A statement of several runs first checks what it can, which is usually all. */
-  *#write<T>(write: RowOperation, count: number, isPart: boolean, work: PlanWork<T>): Pauses<T> {
+  /**
+   * Leaves the foreign keys for later. A statement of several runs first checks what it can, which is usually all. If
+   * the batch writer takes the rows, its batch replaces the result of `work`.
+   */
+  *#write<T>(
+    write: RowOperation,
+    count: number,
+    isPart: boolean,
+    work: (tables: WritePlanTables, frame: EvalFrame, offer: Offer) => T,
+  ): Pauses<T | WrittenBatch> {
     const { table } = write
     const isBatch = isPart || this.isLarge
-    const attempt: PlanWork<{ value: T; changes: readonly StoredChange[] }> = (tables, frame) => {
+    const mayBatch = this.#mayBatch(write, count)
+    const attempt: PlanWork<WriteOutcome<T>> = (tables, frame, local) => {
       const rows = tables.open(table.id, table.version)
+      let batch: WrittenBatch | null = null
+      const offer: Offer = (use) => {
+        const writer = mayBatch ? BatchWriter.open(local, rows, frame.context) : null
+        batch = writer && use(writer)
+        return batch !== null
+      }
       const { onChange } = rows
       if (isBatch && onChange !== null) {
         const all: (readonly KeyedChange[])[] = []
         rows.onChange = (changes) => void all.push(changes)
-        const value = work(tables, frame)
+        const value = work(tables, frame, offer)
         const changes = all.flat()
         const isReferenced = tables.definitions.tablesReferencing(table.oid ?? 0).length > 0
         if (write.verb === 'delete')
-          return { value, changes: isReferenced ? storedChanges(rows, changes) : [] }
+          return { value, batch, changes: isReferenced ? storedChanges(rows, changes) : [] }
         onChange(changes)
-        return { value, changes: tables.keys?.areSettled() ? [] : storedChanges(rows, changes) }
+        return { value, batch, changes: tables.keys?.areSettled() ? [] : storedChanges(rows, changes) }
       }
       const changes = postponeKeys(rows)
-      return { value: work(tables, frame), changes }
+      return { value: work(tables, frame, offer), batch, changes }
     }
-    const measured: typeof attempt = (tables, frame) =>
-      this.#batcher.measure(tables.meter, count, () => attempt(tables, frame))
-    const { value, changes } = yield* this.runs.run(measured, isBatch ? keptBatchBytes() : KEPT_BYTES)
+    const measured: typeof attempt = (tables, frame, local) =>
+      this.#batcher.measure(tables.meter, count, () => attempt(tables, frame, local))
+    const { value, batch, changes } = yield* this.runs.run(measured, isBatch ? keptBatchBytes() : KEPT_BYTES)
+    const isKept = batch !== null && (yield* this.runs.keep(table, batch))
+    if (mayBatch && !isKept) this.#unbatched.add(write)
+    if (batch !== null && !isKept) return yield* this.#write(write, count, isPart, work)
     if (changes.length > 0) this.#postpone(write, changes)
-    return value
+    if (batch !== null) this.count(write, batch.changedRows)
+    return batch ?? value
+  }
+
+  /** L2: the batch writer returns no rows, and the transaction's code sees them only after the whole batch. */
+  #mayBatch(write: RowOperation, count: number): boolean {
+    const { mayUseLayer, batchedTable } = this.#call.transaction
+    if (!this.isLarge || !mayUseLayer || batchedTable !== null || count < SMALLEST_BATCH * rowsPerRun())
+      return false
+    if (this.returnsRows || this.isObserved || write.conflict !== null || write.table.triggers?.length)
+      return false
+    return !this.#unbatched.has(write) && !this.#takenOut.has(write)
   }
 
   /** A large statement may alternate between its writes any number of times. */
@@ -579,6 +646,11 @@ export class TransactionWriter {
     this.runs.changes.add(pending, changes)
   }
 }
+
+/** The assignments of cells whose values are those of the frame. */
+export const formOf = cached((cells: readonly WrittenCell[]) =>
+  assignmentsOf(cells, (_row, { values }) => values),
+)
 
 /** `valuesOf` finds the values that the query has computed for the row that is being written. */
 export function assignmentsOf(

@@ -44,10 +44,24 @@ export function readChange(bytes: Buffer): ChangeRecord {
 
 /** `seq` is the seq of the deletion, and `born` the seq at which the key was inserted. */
 export function encodeTombstone(seq: number, born: number): Buffer {
-  const bytes = Buffer.allocUnsafe(TOMBSTONE_SIZE)
-  writeU56(bytes, 0, seq)
-  writeU56(bytes, 7, born)
+  return setTombstone(Buffer.allocUnsafe(TOMBSTONE_SIZE), 0, seq, born)
+}
+
+/** Appends the bytes of encodeTombstone(). */
+export function writeTombstone(out: RecordBatch, seq: number, born: number): void {
+  const at = out.reserve(TOMBSTONE_SIZE)
+  setTombstone(out.bytes, at, seq, born)
+}
+
+function setTombstone(bytes: Buffer, at: number, seq: number, born: number): Buffer {
+  writeU56(bytes, at, seq)
+  writeU56(bytes, at + 7, born)
   return bytes
+}
+
+/** Whether its tombstones take more from a row than `born`. */
+export function hasLossyKey(table: TableDefinition): boolean {
+  return layoutOf(table, table.version).keyTypes.some(hasLossyKeys)
 }
 
 /** F17: the encoded key does not tell how such a column was written, such as the case of a citext. */
@@ -63,8 +77,8 @@ export function tombstoneOf(
   seq: number,
 ): Buffer {
   const head = encodeTombstone(seq, bornOf(bytes))
+  if (!hasLossyKey(table)) return head
   const { keyTypes } = layoutOf(table, table.version)
-  if (!keyTypes.some(hasLossyKeys)) return head
   const row = new StoredRow().set(table, storageKey, bytes)
   const writer = new ByteWriter()
   for (const [at, type] of keyTypes.entries())

@@ -92,10 +92,25 @@ export function schemaVersionAt(bytes: Buffer, start: number): number {
   return ((bytes[start + 1] as number) << 16) | readU16(bytes, start + 2)
 }
 
+/** A value as a stored row has it, which another version of that row can copy. */
+class EncodedValue {
+  readonly bytes: Buffer
+  readonly start: number
+  readonly end: number
+
+  constructor(bytes: Buffer, start: number, end: number) {
+    this.bytes = bytes
+    this.start = start
+    this.end = end
+  }
+}
+
+export type ColumnSource = (column: number) => Value | EncodedValue
+
 /** Like encodeRow(), but the row is the start of a buffer that the next call overwrites. */
 export function assembleRow(
   table: TableDefinition,
-  values: (column: number) => Value,
+  values: ColumnSource,
   seq: number,
   born: number,
   transactionId: number | null,
@@ -114,6 +129,11 @@ export function assembleRow(
     if (value === null) {
       row[slot.nullAt] = (row[slot.nullAt] as number) | slot.nullBit
       for (let at = slot.at; at < slot.at + slot.size; at++) row[at] = 0
+    } else if (value instanceof EncodedValue) {
+      const at = slot.form < FORM.text ? slot.at : end
+      if (slot.form >= FORM.text) end += value.end - value.start
+      if (end > row.length) row = Buffer.concat([row], 2 * end)
+      copyRange(row, at, value.bytes, value.start, value.end)
     } else if (slot.form < FORM.text) {
       writeSlot(row, slot, value)
     } else if (slot.form === FORM.tagged) {
@@ -236,8 +256,8 @@ export function seqOf(row: Buffer, start = 0): number {
 }
 
 /** The seq at which the row's key was inserted. */
-export function bornOf(row: Buffer): number {
-  return readU56(row, BORN_AT)
+export function bornOf(row: Buffer, start = 0): number {
+  return readU56(row, start + BORN_AT)
 }
 
 const NOTHING: Buffer = Buffer.alloc(HEADER_SIZE)
@@ -376,6 +396,16 @@ export class StoredRow implements Tuple {
   at(column: number): Value {
     if (column >= SEQ_COLUMN) return this.#systemValue(column)
     return this.#read((this.#layout as RowLayout).slots[column] as ColumnSlot)
+  }
+
+  /** For assembleRow() with the same table. It decodes only what is cheap, or is stored differently by now. */
+  encodedAt(column: number): Value | EncodedValue {
+    const slot = (this.#layout as RowLayout).slots[column] as ColumnSlot
+    const [bytes, start] = [this.#bytes, this.#start]
+    const isNull = ((bytes[start + slot.nullAt] as number) & slot.nullBit) !== 0
+    if (isNull || slot.form < FORM.decimal || slot.form > FORM.tagged) return this.#read(slot)
+    if (slot.form < FORM.text) return new EncodedValue(bytes, start + slot.at, start + slot.at + slot.size)
+    return new EncodedValue(bytes, this.#begin(slot), this.#end(slot))
   }
 
   #systemValue(column: number): Value {

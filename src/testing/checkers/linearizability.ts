@@ -188,7 +188,7 @@ class Search<State, Input, Output> {
     return this.#add(event, next, false)
   }
 
-  /** An unanswered operation follows the one before it, and an answered one all that its client got answers to before. */
+  /** An unanswered operation follows the one before it, and an answered one all earlier answers to its client. */
   #isInTurn({ operation: { client, output, returned }, index, previous }: Event<Input, Output>): boolean {
     if (output === null) {
       const last = this.#placed.findLast((each) => each.event.operation.output === null)

@@ -50,9 +50,9 @@ export const triggerBugs = {
   triggersSeenBeforeLock: () =>
     intercept(StatementRuns.prototype, 'run', ({ original }, work) => {
       let first: Definitions | undefined
-      return original((tables, frame) => {
+      return original((tables, frame, local) => {
         first ??= tables.definitions
-        return work(Object.defineProperty(tables, 'definitions', { value: first }), frame)
+        return work(Object.defineProperty(tables, 'definitions', { value: first }), frame, local)
       })
     }),
 }

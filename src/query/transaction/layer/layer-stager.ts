@@ -4,7 +4,7 @@ import { errorOfAnyResult } from '../../../api/command-error.ts'
 import { layerCommands } from '../../../engine/layers/commands.ts'
 import { PROVISIONAL_SEQ } from '../../../engine/layers/layer-format.ts'
 import { type ByteString, fromByteString } from '../../../lib/bytes.ts'
-import { RecordBlockWriter } from '../../../lib/record-block.ts'
+import { RecordBatch } from '../../../lib/record-batch.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { Pauses } from '../../../sql/expression/pauses.ts'
 import { checkCanceled, type TransactionWork, withoutEffect, writeUncommitted } from '../work.ts'
@@ -14,23 +14,28 @@ const COMMAND_BLOCKS = 64
 
 /** Takes records in ascending order. No other stream of the layer may have keys between its first and its last. */
 export class RecordStream {
-  readonly #writer = new RecordBlockWriter()
+  /** The current block. endRecord() must follow each record that is written to it. */
+  readonly out = new RecordBatch()
   readonly #onBlock: (lastKey: ByteString, block: Buffer) => void
-  #lastKey: ByteString = ''
 
   constructor(onBlock: (lastKey: ByteString, block: Buffer) => void) {
     this.#onBlock = onBlock
   }
 
   add(key: ByteString, value: Buffer | null): void {
-    this.#writer.add(key, value)
-    this.#lastKey = key
-    if (this.#writer.size >= limits.sqlLayerBlockBytes) this.endBlock()
+    this.out.add(key, value)
+    this.endRecord()
+  }
+
+  endRecord(): void {
+    if (this.out.size >= limits.sqlLayerBlockBytes) this.endBlock()
   }
 
   /** Must follow the last record. */
   endBlock(): void {
-    if (this.#writer.size > 0) this.#onBlock(this.#lastKey, this.#writer.take())
+    const { out } = this
+    if (out.count > 0) this.#onBlock(out.key(out.count - 1), Buffer.from(out.written))
+    out.clear()
   }
 }
 

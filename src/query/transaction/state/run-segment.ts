@@ -1,27 +1,17 @@
 /**
  * Run segments (L1): the pieces in which sorted records of a write set go to its temporary file. A segment is one
- * write, and consists of blocks, which are read one at a time and searched in place. Only the process that wrote them
- * reads them, so the format may change freely.
+ * write, and consists of blocks, which are read one at a time and searched in place.
  *
- *   block    records | the start of each record u16 | their number u16
- *   record   key length u32 | key | flags u8 | the numbers that the flags announce, each f64 | bytes
+ *   block    records (engine/write-plans/written-records.ts) | the start of each record u16 | their number u16
  */
 
-import { entryRecord, type WrittenRecord } from '../../../engine/write-plans/write-set.ts'
+import type { WrittenRecord } from '../../../engine/write-plans/write-set.ts'
+import { WrittenCursor, type WrittenSource } from '../../../engine/write-plans/written-records.ts'
 import { must } from '../../../lib/assert.ts'
-import {
-  type ByteString,
-  byteStringAt,
-  copyInto,
-  copyRange,
-  readU16,
-  readU32,
-  viewOf,
-  writeByteString,
-  writeU16,
-  writeU32,
-} from '../../../lib/bytes.ts'
+import { dataViewOf } from '../../../lib/byte-ranges.ts'
+import { type ByteString, byteStringAt, readU16, readU32, viewOf, writeU16 } from '../../../lib/bytes.ts'
 import { crc32 } from '../../../lib/crc32.ts'
+import { RecordBatch } from '../../../lib/record-batch.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { SpilledBlock } from '../../../sql/executor/spill/spill-space.ts'
 import type { Pauses } from '../../../sql/expression/pauses.ts'
@@ -31,9 +21,6 @@ import { hashKey, hashKeyBytes } from '../../../storage/lsm/hash.ts'
 /** Tests lower these. A block or a segment ends with the record that fills it. */
 export const segmentSizes = { blockBytes: 8 * 1024, segmentBytes: 240 * 1024 }
 
-const FLAGS = { deleted: 1, row: 2, tokens: 4 } as const
-/** The size of each group of three numbers. */
-const NUMBERS_BYTES = 24
 /** Most segments are never asked for a key that they lack, so a filter is built only after this many misses. */
 const MISSES_BEFORE_FILTER = 8
 /** Enough for a cursor on each run of several indexes. */
@@ -69,78 +56,107 @@ export class RunBlockCache {
 
 export class RunBlock {
   readonly bytes: Buffer
+  readonly view: DataView
   readonly count: number
   /** The end of the last record. */
   readonly #table: number
 
   constructor(bytes: Buffer) {
     this.bytes = bytes
+    this.view = dataViewOf(bytes)
     this.count = readU16(bytes, bytes.length - 2)
     this.#table = bytes.length - 2 * (this.count + 1)
   }
 
-  /** With `count`, it returns the end of the last record. */
-  startOf(at: number): number {
-    return at === this.count ? this.#table : readU16(this.bytes, this.#table + 2 * at)
-  }
-
-  keyAt(at: number): ByteString {
-    const start = this.startOf(at)
-    return byteStringAt(this.bytes, start + 4, start + 4 + readU32(this.bytes, start))
+  keyStart(at: number): number {
+    return readU16(this.bytes, this.#table + 2 * at) + 4
   }
 
   hashAt(at: number): number {
-    const start = this.startOf(at)
-    return hashKeyBytes(this.bytes, start + 4, start + 4 + readU32(this.bytes, start))
+    const start = this.keyStart(at)
+    return hashKeyBytes(this.bytes, start, start + readU32(this.bytes, start - 4))
+  }
+}
+
+/** A position in a sorted run, which stays within [from, to). A null `to` is the end of the run. */
+export class RunReader implements WrittenSource {
+  readonly cursor: WrittenCursor
+  readonly #segments: readonly RunSegment[]
+  readonly #step: 1 | -1
+  /** The bound at which it ends, unless the run ends before. */
+  readonly #bound: ByteString | null
+  #segmentAt: number
+  #blockAt: number
+  #block: RunBlock
+  #at: number
+
+  constructor(
+    segments: readonly RunSegment[],
+    rank: number,
+    from: ByteString,
+    to: ByteString | null,
+    isReverse: boolean,
+  ) {
+    this.cursor = new WrittenCursor(this, rank)
+    const { last } = segments.at(-1) as RunSegment
+    const start = isReverse ? (to ?? `${last}\0`) : from
+    this.#segments = segments
+    this.#step = isReverse ? -1 : 1
+    this.#bound = isReverse ? from : to !== null && to <= last ? to : null
+    this.#segmentAt = Math.min(firstReaching(segments, start), segments.length - 1)
+    const segment = segments[this.#segmentAt] as RunSegment
+    this.#blockAt = segment.blockFor(start)
+    this.#block = segment.block(this.#blockAt)
+    this.#at = this.#lowerBound(start) - (isReverse ? 0 : 1)
   }
 
-  /** Its bytes are a view of the block. */
-  recordAt(at: number): WrittenRecord {
-    const { bytes: block } = this
-    const start = this.startOf(at)
-    const numbers = start + 5 + readU32(block, start)
-    const flags = block[numbers - 1] as number
-    const groups = flags & FLAGS.tokens ? 2 : flags & FLAGS.row ? 1 : 0
-    const [from, to] = [numbers + groups * NUMBERS_BYTES, this.startOf(at + 1)]
-    const bytes = flags & FLAGS.deleted ? null : from === to ? NO_BYTES : viewOf(block, from, to)
-    if (groups === 0) return entryRecord(bytes)
-    const record = {
-      bytes,
-      replacedSeq: block.readDoubleLE(numbers),
-      replacedBytes: block.readDoubleLE(numbers + 8),
-      commitShare: block.readDoubleLE(numbers + 16),
+  advance(cursor: WrittenCursor): boolean {
+    const step = this.#step
+    this.#at += step
+    if ((this.#at < 0 || this.#at >= this.#block.count) && !this.#nextBlock()) return false
+    cursor.moveTo(this.#block, this.#block.keyStart(this.#at))
+    return this.#bound === null || cursor.compareWith(this.#bound) < 0 === step > 0
+  }
+
+  #nextBlock(): boolean {
+    const step = this.#step
+    let segment = this.#segments[this.#segmentAt] as RunSegment
+    this.#blockAt += step
+    if (this.#blockAt < 0 || this.#blockAt >= segment.blockCount) {
+      this.#segmentAt += step
+      if (this.#segmentAt < 0 || this.#segmentAt >= this.#segments.length) return false
+      segment = this.#segments[this.#segmentAt] as RunSegment
+      this.#blockAt = step === 1 ? 0 : segment.blockCount - 1
     }
-    if (groups === 1) return record
-    const [removed = 0, added = 0, kept = 0] = [24, 32, 40].map((offset) =>
-      block.readDoubleLE(numbers + offset),
-    )
-    return { ...record, tokens: { removed, added, kept } }
+    this.#block = segment.block(this.#blockAt)
+    this.#at = step === 1 ? 0 : this.#block.count - 1
+    return true
   }
 
-  /** The position of the first record whose key is not below `key`; `count` if there is none. */
-  lowerBound(key: ByteString): number {
+  /** The position of the block's first record whose key is not below `key`; its count if there is none. */
+  #lowerBound(key: ByteString): number {
+    const block = this.#block
     let low = 0
-    for (let high = this.count; low < high;) {
+    for (let high = block.count; low < high;) {
       const middle = (low + high) >> 1
-      if (this.compareAt(middle, key) < 0) low = middle + 1
+      this.cursor.moveTo(block, block.keyStart(middle))
+      if (this.cursor.compareWith(key) < 0) low = middle + 1
       else high = middle
     }
     return low
   }
-
-  compareAt(at: number, key: ByteString): number {
-    const { bytes } = this
-    const start = this.startOf(at)
-    const length = readU32(bytes, start)
-    for (let i = 0, shared = Math.min(length, key.length); i < shared; i++) {
-      const difference = (bytes[start + 4 + i] as number) - key.charCodeAt(i)
-      if (difference !== 0) return difference
-    }
-    return length - key.length
-  }
 }
 
-const NO_BYTES = Buffer.alloc(0)
+/** The position of the first item that does not end below `key`. The items must be disjoint and in order. */
+export function firstReaching(items: readonly { readonly last: ByteString }[], key: ByteString): number {
+  let low = 0
+  for (let high = items.length; low < high;) {
+    const middle = (low + high) >> 1
+    if ((items[middle] as (typeof items)[number]).last < key) low = middle + 1
+    else high = middle
+  }
+  return low
+}
 
 interface BlockIndex {
   /** For each block, a key that is above all of the earlier blocks, and above none of its own. */
@@ -204,9 +220,8 @@ export class RunSegment {
   /** `hash` is hashKey() of the key, if the caller knows it. */
   get(key: ByteString, hash?: number): WrittenRecord | undefined {
     if (this.#filter !== null && !mayContain(this.#filter, hash ?? hashKey(key))) return undefined
-    const block = this.block(this.blockFor(key))
-    const at = block.lowerBound(key)
-    if (at < block.count && block.compareAt(at, key) === 0) return block.recordAt(at)
+    const { cursor } = new RunReader([this], 0, key, null, false)
+    if (cursor.next() && cursor.compareWith(key) === 0) return cursor.record
     if (this.#filter === null && ++this.#misses >= MISSES_BEFORE_FILTER && this.#file.allowsFilters)
       this.#buildFilter()
     return undefined
@@ -238,97 +253,62 @@ export class RunSegment {
 /** Builds segments from records in ascending order of their keys. */
 export class SegmentWriter {
   readonly #file: SegmentFile
-  #bytes: Buffer = Buffer.allocUnsafe(1_024)
-  #size = 0
+  readonly #out = new RecordBatch()
   #blockStart = 0
   /** Those of the current block's records, within that block. */
   #starts: number[] = []
   #index: BlockIndex = { bounds: [], ends: [], checksums: [] }
   #count = 0
-  #last: ByteString = ''
+  #lastStart = 0
 
   constructor(file: SegmentFile) {
     this.#file = file
   }
 
-  get isEmpty(): boolean {
-    return this.#size === 0
-  }
-
   get isFull(): boolean {
-    return this.#size >= segmentSizes.segmentBytes
+    return this.#out.size >= segmentSizes.segmentBytes
   }
 
-  add(key: ByteString, record: WrittenRecord): void {
-    const { bytes: value, replacedSeq, replacedBytes, commitShare, tokens } = record
-    const isRow = replacedSeq > 0 || commitShare !== undefined || replacedBytes !== undefined
-    const groups = tokens ? 2 : isRow ? 1 : 0
-    const start = this.#begin(key, 5 + key.length + groups * NUMBERS_BYTES + (value?.length ?? 0))
-    const bytes = this.#bytes
-    const numbers = start + 5 + key.length
-    writeU32(bytes, start, key.length)
-    writeByteString(bytes, start + 4, key)
-    bytes[numbers - 1] = (value ? 0 : FLAGS.deleted) | (isRow ? FLAGS.row : 0) | (tokens ? FLAGS.tokens : 0)
-    if (groups > 0) this.#writeNumbers(numbers, replacedSeq, replacedBytes, commitShare)
-    if (tokens) this.#writeNumbers(numbers + NUMBERS_BYTES, tokens.removed, tokens.added, tokens.kept)
-    if (value?.length) copyInto(bytes, numbers + groups * NUMBERS_BYTES, value)
-  }
-
-  /** Adds a record of another segment, without decoding it. */
-  copy(key: ByteString, block: RunBlock, at: number): void {
-    const [start, end] = [block.startOf(at), block.startOf(at + 1)]
-    const to = this.#begin(key, end - start)
-    copyRange(this.#bytes, to, block.bytes, start, end)
+  add(record: WrittenCursor): void {
+    const out = this.#out
+    if (out.size - this.#blockStart >= segmentSizes.blockBytes) this.#endBlock()
+    if (this.#starts.length === 0)
+      this.#index.bounds.push(out.size === 0 ? record.key : separator(this.#lastKey, record.key))
+    this.#starts.push(out.size - this.#blockStart)
+    this.#lastStart = out.size
+    this.#count++
+    out.copy(record.view, record.keyStart - 4, record.end)
   }
 
   /** Writes the records so far, of which there must be some, and begins another segment. Throws SqlFailure. */
   *finish(): Pauses<RunSegment> {
     this.#endBlock()
-    const stored = yield* this.#file.write(viewOf(this.#bytes, 0, this.#size))
+    const stored = yield* this.#file.write(viewOf(this.#out.bytes, 0, this.#out.size))
     // Without a wait for the disk, nothing else would end the time slice.
     if (Buffer.isBuffer(stored)) yield 'again'
-    const segment = new RunSegment(this.#file, stored, this.#index, this.#count, this.#last)
+    const segment = new RunSegment(this.#file, stored, this.#index, this.#count, this.#lastKey)
     this.#index = { bounds: [], ends: [], checksums: [] }
-    this.#size = this.#blockStart = this.#count = 0
+    this.#out.clear()
+    this.#blockStart = this.#count = 0
     return segment
   }
 
-  #writeNumbers(at: number, first: number, second = 0, third = 0): void {
-    this.#bytes.writeDoubleLE(first, at)
-    this.#bytes.writeDoubleLE(second, at + 8)
-    this.#bytes.writeDoubleLE(third, at + 16)
-  }
-
-  /** Returns where the record goes. */
-  #begin(key: ByteString, size: number): number {
-    if (this.#size - this.#blockStart >= segmentSizes.blockBytes) this.#endBlock()
-    if (this.#starts.length === 0) this.#index.bounds.push(this.isEmpty ? key : separator(this.#last, key))
-    this.#starts.push(this.#size - this.#blockStart)
-    this.#last = key
-    this.#count++
-    return this.#reserve(size)
+  get #lastKey(): ByteString {
+    const { bytes } = this.#out
+    const start = this.#lastStart + 4
+    return byteStringAt(bytes, start, start + readU32(bytes, this.#lastStart))
   }
 
   #endBlock(): void {
     const starts = this.#starts
-    const table = this.#reserve(2 * (starts.length + 1))
-    for (let at = 0; at < starts.length; at++) writeU16(this.#bytes, table + 2 * at, starts[at] as number)
-    writeU16(this.#bytes, this.#size - 2, starts.length)
-    this.#index.ends.push(this.#size)
-    this.#index.checksums.push(crc32(viewOf(this.#bytes, this.#blockStart, this.#size)))
-    this.#blockStart = this.#size
+    const table = this.#out.reserve(2 * (starts.length + 1))
+    const { bytes, size } = this.#out
+    for (let at = 0; at < starts.length; at++) writeU16(bytes, table + 2 * at, starts[at] as number)
+    writeU16(bytes, size - 2, starts.length)
+    this.#index.ends.push(size)
+    this.#index.checksums.push(crc32(viewOf(bytes, this.#blockStart, size)))
+    this.#blockStart = size
     this.#starts = []
-  }
-
-  #reserve(size: number): number {
-    const at = this.#size
-    this.#size += size
-    if (this.#size > this.#bytes.length) {
-      const grown = Buffer.allocUnsafe(Math.max(4 * this.#bytes.length, this.#size))
-      copyRange(grown, 0, this.#bytes, 0, at)
-      this.#bytes = grown
-    }
-    return at
   }
 }
 

@@ -13,14 +13,31 @@ import type {
   WrittenEntry,
   WrittenRecord,
 } from '../../../engine/write-plans/write-set.ts'
+import {
+  batchesOf,
+  cursorOfBatches,
+  type WrittenCursor,
+} from '../../../engine/write-plans/written-records.ts'
+import { compareRanges } from '../../../lib/byte-ranges.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
+import type { RecordBatch } from '../../../lib/record-batch.ts'
+import { RecordMerge } from '../../../lib/record-merge.ts'
 import type { Pauses } from '../../../sql/expression/pauses.ts'
-import { endOfPrefix, INDEX_SIZE, indexAt, suffixStart } from '../../../sql/rows/storage-keys.ts'
+import {
+  endOfPrefix,
+  INDEX_SIZE,
+  indexAt,
+  type StorageKeyRange,
+  suffixStart,
+} from '../../../sql/rows/storage-keys.ts'
 import { hashKey } from '../../../storage/lsm/hash.ts'
-import { type RunBlock, type RunSegment, type SegmentFile, SegmentWriter } from './run-segment.ts'
+import { firstReaching, RunReader, type RunSegment, type SegmentFile, SegmentWriter } from './run-segment.ts'
 
 /** This many runs of one level are merged into one of the next. */
 const FAN_IN = 8
+
+/** Each is sorted, and follows the one before it. */
+type SortedBatches = Iterable<RecordBatch, undefined>
 
 interface KeyBounds {
   readonly first: ByteString
@@ -77,16 +94,15 @@ export class SpilledTable implements SpilledRecords {
     isReverse: boolean,
     newer: Iterator<WrittenEntry, undefined>,
   ): Generator<WrittenEntry, undefined> {
-    const isReached = ({ first, last }: KeyBounds): boolean => last >= from && (to === null || first < to)
-    const sections = this.#sections.filter(isReached)
+    const sections = this.#sections.filter((section) => isReached(section, from, to))
     let next = newer.next().value
     for (const { runs } of isReverse ? sections.reverse() : sections) {
-      const merge = new RunMerge(runs.filter(isReached), from, to, isReverse)
+      const merge = new RunMerge(cursorsOf(runs, from, to, isReverse), isReverse)
       for (let cursor = merge.current; cursor !== undefined; cursor = merge.advance()) {
         const { key } = cursor
         for (; next !== undefined && (isReverse ? next.key > key : next.key < key); next = newer.next().value)
           yield next
-        if (next?.key !== key) yield { key, value: cursor.block.recordAt(cursor.at) }
+        if (next?.key !== key) yield { key, value: cursor.record }
       }
     }
     for (; next !== undefined; next = newer.next().value) yield next
@@ -97,19 +113,19 @@ export class SpilledTable implements SpilledRecords {
     return kept.length === this.#sections.length ? this : new SpilledTable(kept)
   }
 
-  /** Adds newer records, which must be in key order. `check` may throw between two writes, as they may. */
-  *with(entries: Iterable<WrittenEntry>, file: SegmentFile, check: () => void): Pauses<SpilledTable> {
+  /** Like range(), on bytes. */
+  merged({ from, to }: StorageKeyRange, newer: SortedBatches): RunMerge {
+    const runs = this.#sections.flatMap((section) => section.runs)
+    return new RunMerge([cursorOfBatches(newer), ...cursorsOf(runs, from, to)])
+  }
+
+  /** Adds newer records. `check` may throw between two writes, as they may. */
+  *with(newer: SortedBatches, file: SegmentFile, check: () => void): Pauses<SpilledTable> {
     const writer = new SegmentWriter(file)
     const sections = new Map(this.#sections.map((section) => [section.prefix, section]))
-    const source = entries[Symbol.iterator]()
-    for (let next: WrittenEntry | undefined = source.next().value; next !== undefined;) {
-      const prefix = prefixOf(next.key)
-      const segments: RunSegment[] = []
-      while (next?.key.startsWith(prefix)) {
-        next = fill(writer, next, source, prefix)
-        segments.push(yield* writer.finish())
-        check()
-      }
+    for (const source = new RunMerge([cursorOfBatches(newer)]); source.current !== undefined;) {
+      const prefix = prefixOf(source.current.key)
+      const segments = yield* written(source, endOfPrefix(prefix), writer, check)
       let runs = [runOf(segments, 0), ...(sections.get(prefix)?.runs ?? [])]
       while (runs[FAN_IN - 1]?.level === runs[0]?.level)
         runs = [yield* merged(runs.slice(0, FAN_IN), writer, check), ...runs.slice(FAN_IN)]
@@ -125,18 +141,44 @@ export class SpilledTable implements SpilledRecords {
   }
 }
 
-/** Adds `first` and the records after it to one segment, and returns the first that is left. */
-function fill(
+/** Writes the records below `end`, of which there must be some. */
+function* written(
+  source: RunMerge,
+  end: ByteString | null,
   writer: SegmentWriter,
-  first: WrittenEntry,
-  rest: Iterator<WrittenEntry>,
-  prefix: ByteString,
-): WrittenEntry | undefined {
-  const end = endOfPrefix(prefix) as ByteString
-  let next: WrittenEntry | undefined = first
-  for (; next !== undefined && next.key < end && !writer.isFull; next = rest.next().value)
-    writer.add(next.key, next.value)
-  return next
+  check: () => void,
+): Pauses<RunSegment[]> {
+  const segments: RunSegment[] = []
+  for (let hasMore = true; hasMore; check()) {
+    hasMore = fill(source, end, writer)
+    segments.push(yield* writer.finish())
+  }
+  return segments
+}
+
+/** Fills one segment, and returns whether records are left. */
+function fill(source: RunMerge, end: ByteString | null, writer: SegmentWriter): boolean {
+  for (let cursor = source.current; cursor !== undefined; cursor = source.advance()) {
+    if (end !== null && cursor.compareWith(end) >= 0) break
+    if (writer.isFull) return true
+    writer.add(cursor)
+  }
+  return false
+}
+
+function isReached({ first, last }: KeyBounds, from: ByteString, to: ByteString | null): boolean {
+  return last >= from && (to === null || first < to)
+}
+
+function cursorsOf(
+  runs: readonly SortedRun[],
+  from: ByteString,
+  to: ByteString | null,
+  isReverse = false,
+): WrittenCursor[] {
+  return runs
+    .filter((run) => isReached(run, from, to))
+    .map(({ segments }, age) => new RunReader(segments, age, from, to, isReverse).cursor)
 }
 
 /** Up to the kind, or the number of the index. */
@@ -157,17 +199,6 @@ function runOf(segments: readonly RunSegment[], level: number): SortedRun {
   }
 }
 
-/** The position of the first item that does not end below `key`. The items must be disjoint and in order. */
-function firstReaching(items: readonly KeyBounds[], key: ByteString): number {
-  let low = 0
-  for (let high = items.length; low < high;) {
-    const middle = (low + high) >> 1
-    if ((items[middle] as KeyBounds).last < key) low = middle + 1
-    else high = middle
-  }
-  return low
-}
-
 function* merged(runs: readonly SortedRun[], writer: SegmentWriter, check: () => void): Pauses<SortedRun> {
   const level = (runs[0] as SortedRun).level + 1
   const all = runs.flatMap((run) => run.segments).sort(byFirstKey)
@@ -175,110 +206,35 @@ function* merged(runs: readonly SortedRun[], writer: SegmentWriter, check: () =>
   // Savepoints leave tiny segments, whose indexes would take more memory than their records did.
   const areTiny = all.every(({ blockCount }) => blockCount === 1)
   if (areDisjoint && !areTiny) return runOf(all, level)
-  const segments: RunSegment[] = []
-  for (const merge = new RunMerge(runs, '', null, false); merge.current !== undefined; check()) {
-    merge.copyTo(writer)
-    segments.push(yield* writer.finish())
-  }
-  return runOf(segments, level)
+  return runOf(yield* written(new RunMerge(cursorsOf(runs, '', null)), null, writer, check), level)
 }
 
-/** A position in a run. It is valid after seek() or advance() has returned true. */
-class RunCursor {
-  key: ByteString = ''
-  block!: RunBlock
-  at = 0
-  /** That of the newest run is 0. */
-  readonly age: number
-  readonly #segments: readonly RunSegment[]
-  readonly #step: 1 | -1
-  #segmentAt = 0
-  #blockAt = 0
+/** The newest record of each key of several cursors. It throws SqlFailure. */
+export class RunMerge {
+  readonly #merge: RecordMerge<WrittenCursor>
 
-  constructor({ segments }: SortedRun, age: number, isReverse: boolean) {
-    this.age = age
-    this.#segments = segments
-    this.#step = isReverse ? -1 : 1
+  constructor(cursors: readonly WrittenCursor[], isReverse = false) {
+    this.#merge = new RecordMerge(
+      cursors.filter((cursor) => cursor.next()),
+      isReverse,
+    )
   }
 
-  /** Moves to the first key at or above `key`, or in reverse to the last one below it. */
-  seek(key: ByteString): boolean {
-    this.#segmentAt = Math.min(firstReaching(this.#segments, key), this.#segments.length - 1)
-    const segment = this.#segments[this.#segmentAt] as RunSegment
-    this.#blockAt = segment.blockFor(key)
-    this.block = segment.block(this.#blockAt)
-    this.at = this.block.lowerBound(key) - (this.#step === 1 ? 1 : 0)
-    return this.advance()
+  get current(): WrittenCursor | undefined {
+    return this.#merge.top
   }
 
-  advance(): boolean {
-    const step = this.#step
-    this.at += step
-    if (this.at < 0 || this.at >= this.block.count) {
-      let segment = this.#segments[this.#segmentAt] as RunSegment
-      this.#blockAt += step
-      if (this.#blockAt < 0 || this.#blockAt >= segment.blockCount) {
-        this.#segmentAt += step
-        if (this.#segmentAt < 0 || this.#segmentAt >= this.#segments.length) return false
-        segment = this.#segments[this.#segmentAt] as RunSegment
-        this.#blockAt = step === 1 ? 0 : segment.blockCount - 1
-      }
-      this.block = segment.block(this.#blockAt)
-      this.at = step === 1 ? 0 : this.block.count - 1
+  advance(): WrittenCursor | undefined {
+    const merge = this.#merge
+    let moved = merge.top as WrittenCursor
+    const { view, keyStart, keyEnd } = moved
+    for (;;) {
+      merge.moved(moved.next())
+      const { top } = merge
+      if (top === undefined || top === moved) return top
+      if (compareRanges(top.view, top.keyStart, top.keyEnd, view, keyStart, keyEnd) !== 0) return top
+      moved = top
     }
-    this.key = this.block.keyAt(this.at)
-    return true
-  }
-}
-
-/** The newest record of each key in a range of several runs. */
-class RunMerge {
-  /** Ordered so that the last one has the next record. */
-  readonly #cursors: RunCursor[] = []
-  readonly #from: ByteString
-  readonly #to: ByteString | null
-  readonly #isReverse: boolean
-
-  constructor(runs: readonly SortedRun[], from: ByteString, to: ByteString | null, isReverse: boolean) {
-    this.#from = from
-    this.#to = to
-    this.#isReverse = isReverse
-    for (const [age, run] of runs.entries()) {
-      const cursor = new RunCursor(run, age, isReverse)
-      if (cursor.seek(isReverse ? (to ?? `${run.last}\0`) : from)) this.#insert(cursor)
-    }
-  }
-
-  get current(): RunCursor | undefined {
-    return this.#cursors.at(-1)
-  }
-
-  advance(): RunCursor | undefined {
-    const { key } = this.current as RunCursor
-    do {
-      const cursor = this.#cursors.pop() as RunCursor
-      if (cursor.advance()) this.#insert(cursor)
-    } while (this.current?.key === key)
-    return this.current
-  }
-
-  /** Stops when the writer is full. */
-  copyTo(writer: SegmentWriter): void {
-    for (let cursor = this.current; cursor !== undefined && !writer.isFull; cursor = this.advance())
-      writer.copy(cursor.key, cursor.block, cursor.at)
-  }
-
-  #insert(cursor: RunCursor): void {
-    const { key, age } = cursor
-    if (this.#isReverse ? key < this.#from : this.#to !== null && key >= this.#to) return
-    const cursors = this.#cursors
-    let at = cursors.length
-    for (; at > 0; at--) {
-      const other = cursors[at - 1] as RunCursor
-      if (other.key === key ? other.age > age : other.key < key === this.#isReverse) break
-      cursors[at] = other
-    }
-    cursors[at] = cursor
   }
 }
 
@@ -303,8 +259,8 @@ export function* spillVersions(
       const changes =
         last?.writes.spilled === writes.spilled && writes.records.changesSince(last.writes.records)
       const spilled = yield* last && changes
-        ? last.spilled.with(changes, file, check)
-        : spilledOf(writes).with(writes.records.range(), file, check)
+        ? last.spilled.with(batchesOf(changes), file, check)
+        : spilledOf(writes).with(batchesOf(writes.records.range()), file, check)
       previous.set(table, { writes, spilled })
       tables.set(table, spilled)
     }

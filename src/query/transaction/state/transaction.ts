@@ -8,6 +8,7 @@ import type { WriteProgress } from '../../../api/backends.ts'
 import type { ExecuteOptions, Principal } from '../../../api/execute.ts'
 import { clusterError, type StatementError } from '../../../api/sql.ts'
 import { PROVISIONAL_SEQ } from '../../../engine/layers/layer-format.ts'
+import type { WrittenBatch } from '../../../engine/write-plans/batch-writer.ts'
 import type { PrivateState } from '../../../engine/write-plans/private-context.ts'
 import { WriteSet, type WrittenEntries, type WrittenRecords } from '../../../engine/write-plans/write-set.ts'
 import type { CostMeter } from '../../../protocol/cost-meter.ts'
@@ -300,16 +301,40 @@ export class Transaction implements ReadingTransaction {
 
   /** L1: moves those records to the file. Throws SqlFailure or what `check` throws, and then changes nothing. */
   *spill(check: () => void): Pauses {
-    const { file } = this
-    const spilled = yield* spillVersions([...this.#savepoints.writeSets, this.#state.writeSet], file, check)
-    if (this.#isEnded) throw new SqlFailure('CANCELED')
+    const spilled = yield* spillVersions(
+      [...this.#savepoints.writeSets, this.#state.writeSet],
+      this.file,
+      check,
+    )
     const replaced = (writeSet: WriteSet): WriteSet => spilled.get(writeSet) ?? writeSet
     const writeSet = replaced(this.#state.writeSet)
-    let indexBytes = 0
-    for (const table of writeSet.tableIds) indexBytes += spilledOf(writeSet.writesOf(table)).heldBytes
-    file.indexMemory.resize(indexBytes, 'The transaction')
+    this.#countIndexes(writeSet)
     this.#savepoints.shrink(replaced)
     this.restore({ ...this.#state, writeSet })
+  }
+
+  /** L2: adds the records of the batch writer to the file. It fails as spill() does. */
+  *keepBatch({ table, records, totals }: WrittenBatch, check: () => void): Pauses {
+    // Records in memory would hide them.
+    if (this.#state.writeSet.writesOf(table).heldBytes > 0) yield* this.spill(check)
+    const writes = this.#state.writeSet.writesOf(table)
+    const spilled = yield* spilledOf(writes).with([records], this.file, check)
+    const writeSet = this.#state.writeSet.withWrites(table, {
+      ...totals,
+      records: writes.records,
+      heldBytes: 0,
+      spilled,
+    })
+    this.#countIndexes(writeSet)
+    this.update({ writeSet, rewrites: withWrittenRows(this.#state.rewrites, this.schema.newest, [table]) })
+    this.#showProgress()
+  }
+
+  #countIndexes(writeSet: WriteSet): void {
+    if (this.#isEnded) throw new SqlFailure('CANCELED')
+    let bytes = 0
+    for (const table of writeSet.tableIds) bytes += spilledOf(writeSet.writesOf(table)).heldBytes
+    this.file.indexMemory.resize(bytes, 'The transaction')
   }
 
   /** Whether a read of the table may skip the snapshot, and use the applied state and the write set directly. */

@@ -72,8 +72,8 @@ function* enforceAtOnce(store: TransactionWriter): Pauses<boolean> {
     return true
   }
   try {
-    return yield* runs.run((tables, frame) =>
-      withinRunCost(tables.meter, count, () => enforce(tables, frame)),
+    return yield* runs.run((tables, frame, local) =>
+      withinRunCost(tables.meter, count, () => enforce(tables, frame, local)),
     )
   } catch (thrown) {
     if (thrown instanceof StatementFailure && isTooMuchForRun(thrown.error)) return false

@@ -51,6 +51,7 @@ export class PlannedWrite {
     const plan = compiledTemplate(template)
     const conflict =
       plan.kind === 'insert' && plan.conflict ? { arbiter: plan.conflict.arbiter, update: null } : null
+    store.returnsRows = plan.kind !== 'insert'
     this.#call = call
     this.#waiter = waiter
     this.#writer = new TriggerWriter(call, store)

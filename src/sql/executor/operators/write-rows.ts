@@ -6,6 +6,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
+import { KeySet } from '../../../lib/key-set.ts'
 import { indexOf, relationOf } from '../../binder/column-numbers.ts'
 import type { ConflictUpdate, NewValues, WriteOperation, WrittenCell } from '../../binder/write-operation.ts'
 import { SqlFailure } from '../../errors/failure.ts'
@@ -171,14 +172,14 @@ function compileInput(
     let rows: InputRow[] = []
     let bytes = 0
     let count = 0
-    const keys = new Set<ByteString>()
+    const keys = new KeySet()
     const row = new BatchRow(operator)
     const isFull = (): boolean =>
       isRowByRow || (writer.isLarge && (rows.length >= writer.batchRows || bytes >= BATCH_BYTES))
     const add = (): void => {
       const key = keyAt === null ? '' : (row.at(keyAt) as ByteString)
       // A row that a join gives several times is written once.
-      if (keyAt !== null && keys.has(key)) return
+      if (keyAt !== null && !keys.add(key)) return
       // V8 is slow to add a property to the result of a spread.
       const { cells, values } = newValues(row, operator.frame)
       const found = {
@@ -191,7 +192,6 @@ function compileInput(
       writer.admit(write, ++count, bytes + size)
       operator.take(size, WRITE_OPERATOR)
       bytes += size
-      if (keyAt !== null) keys.add(key)
       rows.push(found)
     }
     for (const batch of operator.open(input, isRowByRow ? ROW_BY_ROW : undefined)) {
