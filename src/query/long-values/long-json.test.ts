@@ -6,7 +6,7 @@ import { atOnce } from '../../lib/long-work.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import type { SqlFailure } from '../../sql/errors/failure.ts'
 import { isJson } from '../../sql/types/json.ts'
-import { jsonbOf } from '../../sql/types/jsonb.ts'
+import { checkJson, jsonbOf, readJsonb } from '../../sql/types/jsonb.ts'
 import { isLongJson, longJsonbOf } from './long-json.ts'
 
 const SCALARS =
@@ -22,7 +22,7 @@ function outcomeOf(work: () => unknown): string {
   }
 }
 
-test('F22: valid and damaged documents are read as by isJson() and jsonbOf()', () => {
+test('F22: valid and damaged documents are read as by isJson() and jsonbOf(), also by readJsonb()', () => {
   const random = new SeededRandom(1)
   const pick = (items: readonly string[]): string => items[random.below(items.length)] as string
   const documentOf = (depth: number): string => {
@@ -45,6 +45,11 @@ test('F22: valid and damaged documents are read as by isJson() and jsonbOf()', (
     assert.equal(
       outcomeOf(() => atOnce(isLongJson(text)) && atOnce(longJsonbOf(text))),
       expected,
+      text,
+    )
+    assert.equal(
+      outcomeOf(() => readJsonb(text)),
+      outcomeOf(() => jsonbOf(checkJson(text))),
       text,
     )
   }

@@ -1,8 +1,7 @@
 /** CopyDecoder: turns the input of COPY into rows. The bytes may arrive in pieces of any size. */
 
-import { copyInto } from '../../lib/bytes.ts'
+import { byteStringAt, copyInto, textAt } from '../../lib/bytes.ts'
 import type { SqlFailure } from '../errors/failure.ts'
-import { readText } from '../rows/short-texts.ts'
 import { textOfUtf8 } from '../types/postgres/bytes-input.ts'
 import type { TextSettings } from '../types/postgres/text-settings.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -55,6 +54,8 @@ export class CopyDecoder {
   #isQuoted = false
   #hasEscapes = false
   #hasUnusualBytes = false
+  /** The text of a line in ASCII, once it is needed. Slicing it is faster than decoding each field. */
+  #ascii = ''
   /** The first line determines how all lines end. */
   #lineEnd: LineEnd = ''
   /** `marked`: the data has ended, although the input may continue. */
@@ -155,6 +156,7 @@ export class CopyDecoder {
     this.#fields = 0
     this.#hasEscapes = false
     this.#hasUnusualBytes = false
+    this.#ascii = ''
     return row
   }
 
@@ -293,7 +295,11 @@ export class CopyDecoder {
   }
 
   #textOf(from: number, to: number): string {
-    const raw = readText(this.#bytes, from, to)
+    const start = this.#start
+    if (!this.#hasUnusualBytes) this.#ascii ||= byteStringAt(this.#bytes, start, this.#at)
+    const raw = this.#hasUnusualBytes
+      ? textAt(this.#bytes, from, to)
+      : this.#ascii.slice(from - start, to - start)
     return this.#hasEscapes ? fieldText(raw, this.#format) : raw
   }
 

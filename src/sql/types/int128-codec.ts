@@ -1,6 +1,6 @@
 /** Codec for 128-bit integers and UUIDs: their 16 bytes in rows, write plans and saved states. It must never change. */
 
-import { type ByteString, readU32, writeU32 } from '../../lib/bytes.ts'
+import { type ByteString, readU32, toByteString, writeU32 } from '../../lib/bytes.ts'
 import { rescale } from './decimal.ts'
 import { isNonFinite, NUMERIC_NAN } from './non-finite.ts'
 import type { Decimal } from './value.ts'
@@ -48,7 +48,15 @@ export function readScaled(bytes: Buffer, at: number, scale: number): Decimal {
 
 /** `uuid`: 36 characters. */
 export function writeUuid(bytes: Buffer, at: number, uuid: string): void {
-  bytes.write(uuid.replaceAll('-', ''), at, 'hex')
+  for (let i = 0; i < 16; i++) {
+    const digit = DIGITS_AT[i] as number
+    bytes[at + i] = (hexValue(uuid.charCodeAt(digit)) << 4) | hexValue(uuid.charCodeAt(digit + 1))
+  }
+}
+
+/** Only letters have the seventh bit. A branch would be mispredicted for most random digits. */
+function hexValue(code: number): number {
+  return (code & 15) + 9 * (code >> 6)
 }
 
 const HEX_DIGITS = Buffer.from('0123456789abcdef')
@@ -68,8 +76,11 @@ export function readUuid(bytes: Buffer, at = 0): string {
   return String.fromCharCode(...uuidCodes)
 }
 
+const keyBytes = Buffer.alloc(16)
+
 export function uuidToKey(uuid: string): ByteString {
-  return Buffer.from(uuid.replaceAll('-', ''), 'hex').toString('latin1')
+  writeUuid(keyBytes, 0, uuid)
+  return toByteString(keyBytes)
 }
 
 export function uuidOfKey(key: ByteString): string {

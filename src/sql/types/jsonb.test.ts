@@ -27,6 +27,16 @@ test('members are sorted by length and then by bytes, however many there are', (
     assert.equal(readJsonb(objectOf(keys.slice(0, count).reverse())).text, objectOf(keys.slice(0, count)))
 })
 
+test('keys are ordered without their escapes, and the last of equal ones wins', () => {
+  const many = Array.from({ length: 40 }, (_none, at) => `"${9 - (at % 10)}":${at}`)
+  const kept = Array.from({ length: 10 }, (_none, at) => `"${at}": ${39 - at}`)
+  assert.equal(readJsonb(`{${many}}`).text, `{${kept.join(', ')}}`)
+  assert.equal(
+    readJsonb(' {"b":{"y":[],"x":{}},"\\u0061":[1,2],"\\n":-0.0,"a":[1e2,{"d":1,"c":-0.5}]}\n').text,
+    '{"\\n": 0.0, "a": [100, {"c": -0.5, "d": 1}], "b": {"x": {}, "y": []}}',
+  )
+})
+
 test('jsonString() escapes each code unit as JSON.stringify() does', () => {
   for (let unit = 0; unit <= 0xffff; unit++) {
     const text = String.fromCharCode(unit)
