@@ -9,7 +9,7 @@ import { tableRange } from '../../../sql/rows/storage-keys.ts'
 import { extendedTest } from '../../extended.ts'
 import { stallFrames } from '../group-faults.ts'
 import { groupOn } from '../shard-helpers.ts'
-import { lowerLimits } from '../transactions/row-limit.ts'
+import { lowerLimits, withoutStoredLocks } from '../transactions/row-limit.ts'
 import {
   CHANGE,
   CHANGED_ROWS,
@@ -34,6 +34,7 @@ for (const shards of [0, 1]) {
 
   test(`L3: ${where}, neither the lock of one owner nor the merge blocks another owner`, (t) => {
     t.after(lowerLimits(FEW_LOCKS))
+    t.after(withoutStoredLocks())
     withLayerCluster({ ...ONE_NODE, shards }, (it) => {
       const touch = 'UPDATE t SET u = u WHERE id = 1'
       const [other, same] = [it.connect(OTHER_OWNER), it.connect(OWNER)]
