@@ -164,8 +164,8 @@ const SUBSCRIBERS: Partial<NodeSimParams> = {
 }
 const UNAUDITED = /With the trigger on, the changes .*null/
 
-/** A commit notices some of the changes that have passed its locks, and fails with 40001. */
-const RIVALS_FINDING = /Lost update|Broken constraint|Unexpected ERROR 40001/
+/** A commit notices some of the changes that have passed its locks, and reports an internal error. */
+const RIVALS_FINDING = /Lost update|Broken constraint|has changed although/
 
 export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   ...inNodes(WITHOUT_WATCHERS, {
