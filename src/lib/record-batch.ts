@@ -229,5 +229,11 @@ export function writtenBytes<A, B>(write: (out: RecordBatch, a: A, b: B) => void
   out.clear()
   write(out, a, b)
   if (out.bytes.length <= SCRATCH_BYTES) scratch = out
-  return byteStringAt(out.bytes, 0, out.size)
+  // Most keys are one integer, for which the native call would cost more than the rest.
+  return out.size === 8 ? eightBytesOf(out.view) : byteStringAt(out.bytes, 0, out.size)
+}
+
+function eightBytesOf(view: DataView): ByteString {
+  const byte = (at: number): number => view.getUint8(at)
+  return String.fromCharCode(byte(0), byte(1), byte(2), byte(3), byte(4), byte(5), byte(6), byte(7))
 }

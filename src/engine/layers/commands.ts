@@ -2,8 +2,8 @@
 
 import { must } from '../../lib/assert.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
-import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { RecordBlockCursor } from '../../lib/record-block.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'

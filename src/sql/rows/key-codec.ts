@@ -59,6 +59,8 @@ export function encodeKey(types: readonly SqlType[], values: readonly Value[]): 
 
 /** For a lookup, which finds nothing if the key is too long. */
 export function encodeUncheckedKey(types: readonly SqlType[], values: readonly Value[]): ByteString {
+  // Such a key is usually the value itself.
+  if (types.length === 1 && types[0]?.kind === 'text') return encodeText(values[0] as string)
   return writtenBytes(writeKey, types, values)
 }
 
