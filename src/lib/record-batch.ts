@@ -15,6 +15,9 @@ const FIRST_BYTES = 1_024
 /** Up to this length, a loop writes ASCII text faster than native code does. */
 const LOOP_CHARACTERS = 48
 
+/** Reads whose result is not stored would be optimized away. */
+const touched = new Int32Array(1)
+
 export class RecordBatch {
   /** The records are its first `size` bytes, in the order of their writing. It is replaced as the batch grows. */
   bytes: Buffer
@@ -140,8 +143,9 @@ export class RecordBatch {
       for (let i = 0; i < length; i++) bits |= bytes[at + i] = text.charCodeAt(i)
       if (bits < 0x80) return
     }
-    this.reserve(Buffer.byteLength(text) - length)
-    writeUtf8(this.bytes, at, text)
+    // A code unit takes at most three bytes.
+    this.reserve(2 * length)
+    this.size = at + writeUtf8(this.bytes, at, text)
   }
 
   /** Writes the bytes [start, end) of `from`. */
@@ -159,6 +163,17 @@ export class RecordBatch {
   /** Orders the positions of the records by their keys, and keeps the order of equal ones. No bytes move. */
   sort(): LongWork<void> {
     return sortKeysInSteps(this.view, this.#offsets.subarray(0, this.count))
+  }
+
+  /**
+   * Reads a byte of each record from position `from` up to `to`. Sorted records are scattered, and the processor
+   * overlaps these cache misses, which it cannot do while it copies the records.
+   */
+  touch(from: number, to: number): void {
+    let bits = 0
+    for (let at = from; at < Math.min(to, this.count); at++)
+      bits |= this.bytes[this.#offsets[at] as number] as number
+    touched[0] = bits
   }
 
   /** This and the following methods take the position of a record, which is below `count`. */

@@ -25,6 +25,7 @@ const MIN_FAN_IN = 16
 const [RECORD_BYTES, COUNTED_BYTES] = [20, 1_024]
 /** To copy a record costs less than to ask the time slice, so a step of the operator copies this many. */
 export const STEP_RECORDS = 16
+const TOUCHED_RECORDS = 64
 
 interface Run {
   /** Those that have not been read. */
@@ -215,7 +216,9 @@ class SortedBatch implements SortedEntries {
   }
 
   advance(): void {
-    if (++this.#at < this.#batch.count) this.#record.moveTo(this.#batch.keyStart(this.#at))
+    const at = ++this.#at
+    if (at % TOUCHED_RECORDS === 0) this.#batch.touch(at, at + TOUCHED_RECORDS)
+    if (at < this.#batch.count) this.#record.moveTo(this.#batch.keyStart(at))
   }
 }
 
