@@ -179,7 +179,7 @@ function compileInput(
     const add = (): void => {
       const key = keyAt === null ? '' : (row.at(keyAt) as ByteString)
       // A row that a join gives several times is written once.
-      if (keyAt !== null && !keys.add(key)) return
+      if (keyAt !== null && keys.has(key)) return
       // V8 is slow to add a property to the result of a spread.
       const { cells, values } = newValues(row, operator.frame)
       const found = {
@@ -192,6 +192,8 @@ function compileInput(
       writer.admit(write, ++count, bytes + size)
       operator.take(size, WRITE_OPERATOR)
       bytes += size
+      // Computing the values may have been suspended, and then began again.
+      if (keyAt !== null) keys.add(key)
       rows.push(found)
     }
     for (const batch of operator.open(input, isRowByRow ? ROW_BY_ROW : undefined)) {
