@@ -172,6 +172,7 @@ export class LockTable implements LocksView {
   lock(holder: StoredHolder, order: Required<LockOrder>, stampMs: number): void {
     const { command, scope, policy, requests } = order
     if (holder.waiting !== null) this.#free([holder], () => false)
+    this.stored.begin(requests)
     let outcome = DONE
     let index = 0
     try {

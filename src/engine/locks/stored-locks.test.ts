@@ -10,15 +10,17 @@ import { pick } from '../../testing/random-choice.ts'
 import { type LockRequest, modesConflict, type RowLockMode, rowLock } from './lock-request.ts'
 
 const MODES: readonly RowLockMode[] = ['key share', 'key share', 'share', 'no key update', 'update']
-/** The long ones are equal as far as the ends of a span go. */
-const KEYS = ['tab1-a', 'tab1-b', 'tab2-a', `tab1-${'x'.repeat(200)}1`, `tab1-${'x'.repeat(200)}2`]
+/** Long keys are equal as far as the ends of a span go. */
+const LONG = `tab1-${'x'.repeat(200)}`
+const KEYS = ['tab1-a', 'tab1-b', 'tab1-c', `${LONG}1`, `${LONG}2`, 'tab2-a', 'tab2-b', 'tab3-a']
 const HOLDERS = 6
 
 type Step = (locks: LockTableDriver) => void
 
 function randomStep(random: Random, { table }: LockTableDriver): Step {
   const request = (): LockRequest => rowLock(pick(random, KEYS), pick(random, MODES))
-  const requests = Array.from({ length: 1 + random.below(3) }, request)
+  const inOrder = (): LockRequest[] => KEYS.map((key) => rowLock(key, pick(random, MODES)))
+  const requests = random.below(8) === 0 ? inOrder() : Array.from({ length: 1 + random.below(3) }, request)
   const number = random.below(HOLDERS)
   const holder = table.holder(number % 3, number)
   if (holder === null || random.below(4) < (holder.waiting === null ? 3 : 1)) {

@@ -10,6 +10,7 @@
 
 import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { RecordBatch } from '../../lib/record-batch.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SHARED_START } from '../../sql/rows/storage-keys.ts'
@@ -23,6 +24,8 @@ const COMMAND_SIZE = 6
 const MODE_SIZE = 1 + COMMAND_SIZE
 /** The ends of a span are cut to this length, so that long keys take no memory. */
 const BOUND_SIZE = 128
+/** Fewer requests do not repay a record batch. */
+const BATCHED_LOCKS = 8
 /** Meter charge for looking at the spans of one set. */
 const SPAN_COST = 50
 
@@ -32,7 +35,10 @@ export interface StoredGrant extends LockClaim {
 }
 
 export interface LockStorage {
-  readonly rows: Pick<Rows, 'get' | 'getUncharged' | 'needEach' | 'miss' | 'put' | 'dropRange'>
+  readonly rows: Pick<
+    Rows,
+    'get' | 'getUncharged' | 'needEach' | 'miss' | 'put' | 'putAtCommit' | 'chargeNew' | 'dropRange'
+  >
   readonly growthRefused: boolean
 }
 
@@ -44,6 +50,8 @@ export class StoredLocks {
   readonly #meter: Meter
   /** Most locks of a command have the same record. */
   #last: { readonly claim: LockClaim; readonly record: Buffer } | null = null
+  /** Where the current command's locks go, if it cannot need to read them again. */
+  #batch: RecordBatch | null = null
 
   constructor(store: LockStore, storage: LockStorage, meter: Meter) {
     this.#store = store
@@ -69,6 +77,11 @@ export class StoredLocks {
     return found
   }
 
+  /** Precedes the add() calls of a command. Many names in order bypass the overlay, which halves their cost. */
+  begin(requests: readonly LockRequest[]): void {
+    this.#batch = requests.length >= BATCHED_LOCKS && haveAscendingRows(requests) ? new RecordBatch() : null
+  }
+
   /** After a miss, looks up the other requests too, so that one fetch brings them all. */
   prefetch(requests: readonly LockRequest[]): void {
     const { rows } = this.#storage
@@ -88,7 +101,17 @@ export class StoredLocks {
       this.#last = { claim, record: encode([claim]) }
     const record =
       found.length === 0 ? this.#last.record : encode([...found.filter((it) => it.holder === holder), claim])
-    this.#storage.rows.put(set.prefix + name, record)
+    const { rows } = this.#storage
+    const batch = this.#batch
+    if (batch === null) return void rows.put(set.prefix + name, record)
+    if (batch.count === 0) rows.putAtCommit((put) => put(batch.written))
+    rows.chargeNew(set.prefix.length + name.length, record.length)
+    batch.begin()
+    batch.byteString(set.prefix)
+    batch.byteString(name)
+    batch.endKey()
+    batch.raw(record, 0, record.length)
+    batch.endValue()
   }
 
   remove(holder: StoredHolder, requests: readonly LockRequest[]): void {
@@ -138,6 +161,16 @@ export class StoredLocks {
 /** The table, and in a shared one the kind of record. Rows often come in order even if their unique values do not. */
 function spanOf(name: ByteString): number {
   return 256 * readBigEndian32(name, 1) + (name.charCodeAt(SHARED_START) || 0)
+}
+
+function haveAscendingRows(requests: readonly LockRequest[]): boolean {
+  let last = ''
+  for (const { name } of requests) {
+    if (name[0] !== LOCK_KINDS.row) continue
+    if (name <= last) return false
+    last = name
+  }
+  return true
 }
 
 function encode(claims: readonly LockClaim[]): Buffer {

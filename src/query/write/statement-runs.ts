@@ -112,7 +112,9 @@ export class StatementRuns {
     if (first === undefined || holder.holds(tableLock(table, 'exclusive'))) return
     const owner = ownerLockOf(first)
     if (owner !== null && holder.holds(keyspaceLock(table, call.actor.owner))) return
-    yield* this.request(lock(holder, call, owner === null ? requests : [owner, ...requests]))
+    // Names in order are cheaper to store, and two batches cannot deadlock on them.
+    const sorted = requests.toSorted((a, b) => (a.name < b.name ? -1 : Number(a.name > b.name)))
+    yield* this.request(lock(holder, call, owner === null ? sorted : [owner, ...sorted]))
   }
 
   *run<T>(work: PlanWork<T>, keptBytes?: number): Pauses<T> {
