@@ -9,7 +9,8 @@
  */
 
 import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
-import type { ByteString } from '../../lib/bytes.ts'
+import { type ByteString, fromByteString } from '../../lib/bytes.ts'
+import { sha2 } from '../../lib/digests.ts'
 import { RecordBatch } from '../../lib/record-batch.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -22,7 +23,7 @@ import type { LockClaim, StoredLockSet } from './lock-view.ts'
 const PREFIX = `${bigEndian32(0)}\x63`
 const COMMAND_SIZE = 6
 const MODE_SIZE = 1 + COMMAND_SIZE
-/** The ends of a span are cut to this length, so that long keys take no memory. */
+/** Names are cut to this length, because spans and the indexes of SSTables are in memory. */
 const BOUND_SIZE = 128
 /** Fewer requests do not repay a record batch. */
 const BATCHED_LOCKS = 8
@@ -67,11 +68,14 @@ export class StoredLocks {
     const { rows } = this.#storage
     const bound = name.slice(0, BOUND_SIZE)
     let found = NO_STORED_GRANTS
+    let suffix: ByteString | undefined
     for (const holder of storing) {
       const set = holder.stored as StoredLockSet
       const span = set.spans.get(spanOf(name))
       if (span === undefined || bound > span.high || bound < span.low) continue
-      const record = isCharged ? rows.get(set.prefix + name) : rows.getUncharged(set.prefix + name)
+      suffix ??= suffixOf(name)
+      const key = set.prefix + suffix
+      const record = isCharged ? rows.get(key) : rows.getUncharged(key)
       if (record !== null) found = found.concat(decode(record, holder, name))
     }
     return found
@@ -103,12 +107,13 @@ export class StoredLocks {
       found.length === 0 ? this.#last.record : encode([...found.filter((it) => it.holder === holder), claim])
     const { rows } = this.#storage
     const batch = this.#batch
-    if (batch === null) return void rows.put(set.prefix + name, record)
+    const suffix = suffixOf(name)
+    if (batch === null) return void rows.put(set.prefix + suffix, record)
     if (batch.count === 0) rows.putAtCommit((put) => put(batch.written))
-    rows.chargeNew(set.prefix.length + name.length, record.length)
+    rows.chargeNew(set.prefix.length + suffix.length, record.length)
     batch.begin()
     batch.byteString(set.prefix)
-    batch.byteString(name)
+    batch.byteString(suffix)
     batch.endKey()
     batch.raw(record, 0, record.length)
     batch.endValue()
@@ -120,7 +125,7 @@ export class StoredLocks {
       const own = this.on(name).filter((grant) => grant.holder === holder)
       const kept = own.filter((grant) => grant.mode !== mode)
       if (holder.stored !== null && kept.length < own.length)
-        rows.put(holder.stored.prefix + name, kept.length === 0 ? null : encode(kept))
+        rows.put(holder.stored.prefix + suffixOf(name), kept.length === 0 ? null : encode(kept))
     })
   }
 
@@ -156,6 +161,12 @@ export class StoredLocks {
     this.#store.setStored(holder, set)
     return set
   }
+}
+
+/** A long name has its SHA-256 in place of its end. */
+function suffixOf(name: ByteString): ByteString {
+  if (name.length <= BOUND_SIZE) return name
+  return name.slice(0, BOUND_SIZE) + sha2(fromByteString(name), 256).toString('latin1')
 }
 
 /** The table, and in a shared one the kind of record. Rows often come in order even if their unique values do not. */
