@@ -180,12 +180,8 @@ export class BatchWriter {
     })
   }
 
-  /** `areLocked` says that the rows are locked FOR UPDATE. The caller enforces the keys that reference them. */
-  delete(
-    targets: readonly BatchTarget[],
-    accepts: (row: Buffer) => boolean,
-    areLocked: boolean,
-  ): WrittenBatch | null {
+  /** The rows are locked FOR UPDATE, or with their table. The caller enforces the keys that reference them. */
+  delete(targets: readonly BatchTarget[], accepts: (row: Buffer) => boolean): WrittenBatch | null {
     const rows = this.#rows
     const { table, btrees, gins } = rows.shape
     if (gins.length > 0) return null
@@ -196,7 +192,6 @@ export class BatchWriter {
       // The replication log must learn of a row that is inserted and deleted again.
       if (rows.log !== null && isInserted(bytes)) throw new Doubt()
       const suffix = key.slice(this.#rowStart)
-      if (!areLocked) this.#locked.push(key)
       if (isReferenced) lost.push({ key: suffix, bytes })
       for (const index of btrees)
         this.#addEntry(index, entryValuesOf(index, before, rows.meter), suffix, false)

@@ -132,8 +132,6 @@ export class TransactionWriter {
   readonly #changedKeys = new Map<number, ChangedKeys>()
   /** The writes whose rows the batch writer has given up on. It would probably do so again. */
   readonly #unbatched = new Set<RowOperation>()
-  /** By table id: whether the operators lock all the rows that they write there FOR UPDATE. */
-  readonly #locksForUpdate = new Map<number, boolean>()
   /** The most rows that one step was to write. */
   #offeredRows = 0
 
@@ -243,12 +241,7 @@ export class TransactionWriter {
     return this.runs.run((tables) => tables.open(id, version).lockTable())
   }
 
-  needsLocks({ table, strength, wait, isWritten }: RowMark): boolean {
-    if (isWritten)
-      this.#locksForUpdate.set(
-        table.id,
-        strength === 'update' && this.#locksForUpdate.get(table.id) !== false,
-      )
+  needsLocks({ table, wait, isWritten }: RowMark): boolean {
     this.isPoll ||= wait === 'skip locked'
     return !(this.isLarge && isWritten && this.#isUnchanged(table))
   }
@@ -534,7 +527,7 @@ export class TransactionWriter {
       const accepts = (bytes: Buffer): boolean => !runs.written.isEarlier(bytes)
       const change = (writer: BatchWriter): WrittenBatch | null =>
         write.verb === 'delete'
-          ? writer.delete(targets, accepts, this.#locksForUpdate.get(table.id) === true)
+          ? writer.delete(targets, accepts)
           : writer.update(targets, formOf(cells), accepts)
       if (offer(change)) return NO_EFFECT
       const keys = targets.map(({ key }) => key.slice(prefix.length))
