@@ -144,9 +144,9 @@ INSERT INTO u SELECT id + 100 FROM u WHERE id >= 200
 --> postgres   | 15 | write(insert 15)
 --> connection | INSERT 0 15 | write(insert 15)
 UPDATE u SET id = id + 1000
---> classic    | 55 | lock(exclusive), lock(layer), stagelayer, commit(reads, layer, keyChanges)
---> postgres   | 55 | lock(exclusive), lock(layer), stagelayer, commit(reads, layer, keyChanges)
---> connection | UPDATE 55 | lock(exclusive), lock(layer), stagelayer, commit(layer, keyChanges)
+--> classic    | 55 | lock(shared), lock(row), lock(row ×2), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×2), lock(row ×4), lock(layer), stagelayer, commit(reads, layer, keyChanges)
+--> postgres   | 55 | lock(shared), lock(row), lock(row ×2), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×4), lock(row ×8), lock(row ×2), lock(row ×4), lock(layer), stagelayer, commit(reads, layer, keyChanges)
+--> connection | UPDATE 55 | lock(shared), lock(row ×55), lock(row ×2), lock(row ×8) ×13, lock(row ×4), lock(layer), stagelayer, commit(layer, keyChanges)
 COPY t (id) FROM STDIN -- 30 31
 --> classic    | NOT_SUPPORTED | nothing
 --> postgres   | NOT_SUPPORTED | nothing
@@ -154,7 +154,7 @@ COPY t (id) FROM STDIN -- 30 31
 COPY t (id) FROM STDIN -- 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61
 --> classic    | NOT_SUPPORTED | nothing
 --> postgres   | NOT_SUPPORTED | nothing
---> connection | COPY 22 | lock(shared), lock(row), lock(row ×4) ×4, lock(row ×3), lock(row ×2), commit(22 rows)
+--> connection | COPY 22 | lock(shared), lock(row), lock(row ×4) ×4, lock(row ×3), lock(row ×2), lock(layer), stagelayer, commit(layer)
 UPDATE t SET n = 5
 --> classic    | 6 | write(update 6)
 --> postgres   | 6 | write(update 6)
@@ -168,9 +168,9 @@ BEGIN; UPDATE t SET n = 7; SELECT count(*) FROM t, u; COMMIT
 --> postgres   | 0,6,1,0 | lock(row ×6, shared), commit(reads ×2, 6 rows)
 --> connection | BEGIN,UPDATE 30,SELECT 1,COMMIT | lock(shared), lock(row ×30), commit(30 rows)
 BEGIN; UPDATE u SET id = id + 1; SELECT count(*) FROM t, u; COMMIT
---> classic    | 0,55,1,0 | lock(exclusive), lock(layer), stagelayer, commit(reads ×2, layer, keyChanges)
---> postgres   | 0,55,1,0 | lock(exclusive), lock(layer), stagelayer, commit(reads ×2, layer, keyChanges)
---> connection | BEGIN,UPDATE 55,SELECT 1,COMMIT | lock(exclusive), lock(layer), stagelayer, commit(layer, keyChanges)
+--> classic    | 0,55,1,0 | lock(shared), lock(row), lock(row ×2), lock(row ×4) ×26, lock(row ×2) ×3, lock(row) ×3, lock(layer), stagelayer, commit(reads ×2, layer, keyChanges)
+--> postgres   | 0,55,1,0 | lock(shared), lock(row), lock(row ×2), lock(row ×4) ×26, lock(row ×2) ×3, lock(row) ×3, lock(layer), stagelayer, commit(reads ×2, layer, keyChanges)
+--> connection | BEGIN,UPDATE 55,SELECT 1,COMMIT | lock(shared), lock(row ×55), lock(row ×2), lock(row ×4) ×13, lock(row ×2) ×2, lock(row) ×3, lock(layer), stagelayer, commit(layer, keyChanges)
 
 -- Loads.
 CREATE TABLE a (id INT PRIMARY KEY, n INT); CREATE TABLE b (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, n INT)
@@ -178,8 +178,8 @@ CREATE TABLE a (id INT PRIMARY KEY, n INT); CREATE TABLE b (id INT PRIMARY KEY);
 --> postgres   | 0,0,0 | schema ×3
 --> connection | CREATE TABLE,CREATE TABLE,CREATE TABLE | reserveschemaids, lock(exclusive, name ×2, shared), lock(exclusive, name ×2) ×2, commit(schema)
 INSERT INTO a SELECT g, 1 FROM generate_series(1, 50) g
---> classic    | 50 | lock(shared), lock(exclusive), lock(layer), stagelayer, commit(layer)
---> postgres   | 50 | lock(shared), lock(exclusive), lock(layer), stagelayer, commit(layer)
+--> classic    | 50 | lock(shared), lock(row ×4) ×10, lock(row), lock(row ×4) ×2, lock(row), lock(layer), stagelayer, commit(layer)
+--> postgres   | 50 | lock(shared), lock(row ×4) ×10, lock(row), lock(row ×4) ×2, lock(row), lock(layer), stagelayer, commit(layer)
 --> connection | INSERT 0 50 | lock(shared), lock(exclusive), lock(privateTable), stage ×6, commit(schema, privateTable)
 COPY b FROM STDIN -- 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61
 --> classic    | NOT_SUPPORTED | nothing

@@ -66,8 +66,8 @@ INSERT INTO t SELECT g, g, NULL FROM generate_series(100, 129) g
 --> postgres   | 30 | lock(shared), lock(row ×4) ×7, lock(row ×2), lock(row, shared ×2), lock(row) ×29, lock(layer), stagelayer, commit(30 rows, layer)
 --> connection | INSERT 0 30 | lock(shared), lock(row ×4) ×7, lock(row ×2), lock(row, shared ×2), lock(row) ×29, lock(layer), stagelayer, commit(30 rows, layer)
 UPDATE t SET n = n + 1
---> postgres   | 42 | lock(shared), lock(row ×42), lock(exclusive), lock(row, shared ×2), lock(row) ×42, lock(layer), stagelayer, commit(reads, layer)
---> connection | UPDATE 42 | lock(shared), lock(row ×42), lock(exclusive), lock(row, shared ×2), lock(row) ×42, lock(layer), stagelayer, commit(layer)
+--> postgres   | 42 | lock(shared), lock(row ×42), lock(row, shared ×2), lock(row) ×42, lock(layer), stagelayer, commit(reads, layer)
+--> connection | UPDATE 42 | lock(shared), lock(row ×42), lock(row, shared ×2), lock(row) ×42, lock(layer), stagelayer, commit(layer)
 COPY t (id) FROM STDIN -- 40 41 42
 --> postgres   | NOT_SUPPORTED | nothing
 --> connection | COPY 3 | lock(shared), lock(row ×3), lock(row, shared ×2), lock(row) ×2, commit(3 rows ×2)
@@ -111,14 +111,14 @@ CREATE TABLE child (id INT PRIMARY KEY, parent INT REFERENCES t ON DELETE CASCAD
 --> postgres   | 0 | schema
 --> connection | CREATE TABLE | schema
 INSERT INTO child SELECT g, 1 + g % 2 FROM generate_series(1, 50) g
---> postgres   | 50 | lock(shared), lock(exclusive), lock(row ×2, shared), lock(layer), stagelayer, commit(layer)
+--> postgres   | 50 | lock(shared), lock(row ×6, shared), lock(row ×4) ×9, lock(row), lock(row ×4) ×2, lock(row), lock(layer), stagelayer, commit(layer)
 --> connection | INSERT 0 50 | lock(shared), lock(exclusive ×2), lock(privateTable), stage ×6, commit(schema, privateTable)
 INSERT INTO child VALUES (99, 999)
 --> postgres   | ORPHAN_ROW | write(insert 1)
 --> connection | 23503 | write(insert 1)
 DELETE FROM t WHERE id = 1
 --> postgres   | 1 | write(delete 1), lock(shared), lock(row), lock(shared), lock(row ×4) ×6, lock(row), commit(reads ×2, 1 rows, 25 rows)
---> connection | DELETE 1 | write(delete 1), lock(shared), lock(row), lock(shared), lock(row ×4) ×6, lock(row), commit(1 rows, 25 rows)
+--> connection | DELETE 1 | write(delete 1), lock(shared), lock(row), lock(shared), lock(row ×4) ×6, lock(row), lock(layer), stagelayer, commit(1 rows, layer)
 
 -- Partitions.
 CREATE TABLE p (id INT, n INT, PRIMARY KEY (id)) PARTITION BY RANGE (id)
@@ -140,8 +140,8 @@ INSERT INTO p VALUES (200, 0)
 --> postgres   | NO_PARTITION_FOR_ROW | lock(shared)
 --> connection | 23514 | lock(shared)
 INSERT INTO p SELECT g, g FROM generate_series(70, 130) g WHERE g <> 102
---> postgres   | 60 | lock(shared) ×2, lock(exclusive), lock(shared), lock(exclusive), lock(layer), stagelayer, commit(30 rows, layer)
---> connection | INSERT 0 60 | lock(shared) ×2, lock(exclusive), lock(shared), lock(exclusive), lock(layer), stagelayer, commit(30 rows, layer)
+--> postgres   | 60 | lock(shared) ×2, lock(row ×4) ×7, lock(row ×2), lock(shared), lock(row ×4) ×2, lock(row ×3), lock(row ×4) ×4, lock(row ×3), lock(layer), stagelayer, commit(30 rows, layer)
+--> connection | INSERT 0 60 | lock(shared) ×2, lock(row ×4) ×7, lock(row ×2), lock(shared), lock(row ×4) ×2, lock(row ×3), lock(row ×4) ×4, lock(row ×3), lock(layer), stagelayer, commit(layer)
 UPDATE p SET n = 0 WHERE id = 1
 --> postgres   | 1 | lock(row, shared ×2), commit(reads ×2, 1 rows)
 --> connection | UPDATE 1 | lock(row, shared ×2), commit(1 rows)
@@ -149,8 +149,8 @@ UPDATE p SET id = 150 WHERE id = 2
 --> postgres   | 1 | lock(row, shared ×2), lock(exclusive), lock(row), lock(row, shared), commit(reads ×2, 1 rows ×2)
 --> connection | UPDATE 1 | lock(row, shared ×2), lock(exclusive), lock(row), lock(row, shared), commit(1 rows ×2)
 UPDATE p SET n = n + 1
---> postgres   | 63 | lock(row ×31, shared ×3), lock(row ×32), lock(exclusive) ×2, lock(layer), stagelayer, commit(reads ×3, 31 rows, layer)
---> connection | UPDATE 63 | lock(row ×31, shared ×3), lock(row ×32), lock(exclusive) ×2, lock(layer), stagelayer, commit(31 rows, layer)
+--> postgres   | 63 | lock(row ×31, shared ×3), lock(row ×32), lock(layer), stagelayer, commit(reads ×3, 31 rows, layer)
+--> connection | UPDATE 63 | lock(row ×31, shared ×3), lock(row ×32), lock(layer), stagelayer, commit(layer)
 DELETE FROM p WHERE id > 125
 --> postgres   | 6 | lock(row ×6, shared ×2), commit(reads ×2, 6 rows)
 --> connection | DELETE 6 | lock(row ×6, shared ×2), commit(6 rows)
@@ -189,7 +189,7 @@ CREATE TABLE notes (id INT PRIMARY KEY, tenant INT)
 --> postgres   | 0 | schema
 --> connection | CREATE TABLE | schema
 INSERT INTO notes SELECT g, g % 2 FROM generate_series(1, 60) g
---> postgres   | 60 | lock(shared), lock(exclusive), lock(layer), stagelayer, commit(layer)
+--> postgres   | 60 | lock(shared), lock(row ×4) ×10, lock(row), lock(row ×4) ×4, lock(row ×3), lock(layer), stagelayer, commit(layer)
 --> connection | INSERT 0 60 | lock(shared), lock(exclusive), lock(privateTable), stage ×7, commit(schema, privateTable)
 CREATE ROLE reader
 --> postgres   | 0 | schema
