@@ -6,32 +6,7 @@
  */
 
 import { assert } from './assert.ts'
-import { ByteWriter } from './byte-writer.ts'
 import { type ByteString, byteStringAt, readU32 } from './bytes.ts'
-
-/** Builds blocks from records in ascending order of their keys. */
-export class RecordBlockWriter {
-  #writer = new ByteWriter()
-
-  /** The bytes of the current block. */
-  get size(): number {
-    return this.#writer.size
-  }
-
-  /** A null value is a deletion. */
-  add(key: ByteString, value: Buffer | null): void {
-    this.#writer.byteString(key)
-    this.#writer.u32(value === null ? 0 : value.length + 1)
-    if (value !== null) this.#writer.raw(value)
-  }
-
-  /** Returns the current block, and begins another. */
-  take(): Buffer {
-    const block = this.#writer.finish()
-    this.#writer = new ByteWriter(Buffer.allocUnsafe(block.length + (block.length >> 3)))
-    return block
-  }
-}
 
 /** A cursor over the records of a block, which allocates nothing for each. It begins before the first. */
 export class RecordBlockCursor {

@@ -6,7 +6,8 @@
 import type { KeyedChange, ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import type { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { must } from '../../lib/assert.ts'
-import { RecordBlockCursor, RecordBlockWriter } from '../../lib/record-block.ts'
+import { RecordBatch } from '../../lib/record-batch.ts'
+import { RecordBlockCursor } from '../../lib/record-block.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { RowOperation } from '../../sql/binder/write-operation.ts'
 import type { SpilledBlock } from '../../sql/executor/spill/spill-space.ts'
@@ -155,12 +156,12 @@ function sizeOf(row: ReturnedRow | null): number {
 
 /** Each change is two records. */
 function encode(changes: readonly StoredChange[]): Buffer {
-  const writer = new RecordBlockWriter()
+  const writer = new RecordBatch()
   for (const { before, after } of changes) {
     writer.add(before?.key ?? '', before?.bytes ?? null)
     writer.add(after?.key ?? '', after?.bytes ?? null)
   }
-  return writer.take()
+  return writer.written
 }
 
 function decode(block: Buffer): StoredChange[] {
