@@ -110,7 +110,6 @@ export class LiveScan {
     this.#held.push({ table, block, content })
   }
 
-  /** `key` was put, or deleted when `value` is null. */
   /** Whether its range has the key that is the bytes [start, end). */
   mayHave(bytes: Buffer, start: number, end: number): boolean {
     const to = this.#to
@@ -120,6 +119,7 @@ export class LiveScan {
     )
   }
 
+  /** `key` was put, or deleted when `value` is null. */
   onPut(key: ByteString, value: Buffer | null): void {
     const isScanned = this.#hasEnded || key < this.#cursor
     if (key < this.#from || !isScanned || (this.#to !== null && key >= this.#to)) return

@@ -82,13 +82,13 @@ export class LiveScans {
     })
   }
 
-  /** `key` was put, or deleted when `value` is null. */
   /** Whether onPut() may matter for the key that is the bytes [start, end). */
   mayHave(bytes: Buffer, start: number, end: number): boolean {
     for (const scan of this.#open) if (scan.mayHave(bytes, start, end)) return true
     return false
   }
 
+  /** `key` was put, or deleted when `value` is null. */
   onPut(key: ByteString, value: Buffer | null): void {
     for (const scan of this.#open) scan.onPut(key, value)
   }
