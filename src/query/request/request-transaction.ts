@@ -3,13 +3,15 @@
  * serializable write set, and starts again after a conflict until the request times out.
  *
  * Contention cannot starve it. After a conflict on a row, the next attempt keeps the locks, so that row cannot change
- * again. After several conflicts, it locks the tables that it reads before it takes its snapshot.
+ * again. After several conflicts, or one of a large attempt, it locks the tables that it reads before it takes its
+ * snapshot.
  */
 
 import { type Actor, actorOf, isUnchanged, missingActorCode } from '../../api/actor.ts'
 import { StatementFailure } from '../../api/command-error.ts'
 import { effectOfError, type StatementError, type StatementResult } from '../../api/sql.ts'
-import { objectLock } from '../../engine/locks/lock-request.ts'
+import { keyspaceLock, type LockRequest, objectLock, tableLock } from '../../engine/locks/lock-request.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
@@ -51,6 +53,8 @@ export class RequestTransaction {
   readonly #statements: readonly ExecutableStatement[]
   /** The ids of the tables that failed attempts have read. */
   readonly #readTables = new Set<number>()
+  /** A large attempt has failed. It counts as having read whole tables, so any other writer would end the next too. */
+  #isLarge = false
 
   /** It runs the current step of `executor`. */
   constructor(executor: StatementExecutor, record: StepRecord | null) {
@@ -82,7 +86,7 @@ export class RequestTransaction {
         const results: StatementResult[] = []
         session.restoreSettings(settings)
         try {
-          yield* this.#begin(transaction, actor, failures > ATTEMPTS_BEFORE_TABLE_LOCKS)
+          yield* this.#begin(transaction, actor, this.#isLarge || failures > ATTEMPTS_BEFORE_TABLE_LOCKS)
           yield* this.#runStatements(results)
           const answer = yield* this.#finish(transaction, actor, results)
           isCommitted = this.#isKept
@@ -92,9 +96,11 @@ export class RequestTransaction {
           const { error, statement } = outcomeOfThrown(host, thrown)
           if (!mayPass(error) || isLate) throw new StatementFailure(error, statement)
           this.#noteReads(transaction)
+          this.#isLarge ||= transaction.progress.changedRows > limits.sqlChangedRows
           for (const result of results) sinkOf(result)?.discard?.()
           // Two transactions that keep their shared locks on a table could never lock it exclusively.
-          const locksTables = failures >= ATTEMPTS_BEFORE_TABLE_LOCKS && this.#lockableOids(actor).length > 0
+          const locksTables =
+            (this.#isLarge || failures >= ATTEMPTS_BEFORE_TABLE_LOCKS) && this.#tableLocks(actor).length > 0
           if (locksTables || !mayKeepLocks(error)) yield* wait((done) => transaction.rollBack(done))
           else transaction.end()
         }
@@ -125,18 +131,25 @@ export class RequestTransaction {
     session.transaction = transaction
     session.transactionMs = host.hosts.transactionTimeMs(options.principal)
     if (first.kind === 'begin') changeSettings(session, first.modes ?? [])
-    const locks = locksTables ? this.#lockableOids(actor).map((oid) => objectLock(oid, 'exclusive')) : []
+    const locks = locksTables ? this.#tableLocks(actor) : []
     if (locks.length > 0) yield* lock(holderOf(host, session), { options, control, actor }, locks)
   }
 
   /** P13: an account may not block writers that it could not block with row locks. The order prevents deadlocks. */
-  #lockableOids(actor: Actor): number[] {
-    const { definitions } = this.#host.group.state.tables
+  #tableLocks(actor: Actor): LockRequest[] {
+    const { group, hosts } = this.#host
+    const { definitions } = group.state.tables
+    const locksOwnRows = this.#isLarge && !hosts.hasShards && group.state.locks.hasOwnerLocks
     return [...this.#readTables]
       .flatMap((id) => definitions.tableById(id) ?? [])
-      .filter((table) => !isOwned(table) && mayWrite(withGrants(actor, definitions), definitions, table))
-      .flatMap(({ oid }) => oid ?? [])
-      .sort((a, b) => a - b)
+      .filter((table) => mayWrite(withGrants(actor, definitions), definitions, table))
+      .sort((a, b) => (a.oid ?? 0) - (b.oid ?? 0))
+      .flatMap((table) => {
+        if (!isOwned(table)) return table.oid === undefined ? [] : [objectLock(table.oid, 'exclusive')]
+        return locksOwnRows && table.kind === 'user'
+          ? [tableLock(table, 'shared'), keyspaceLock(table, actor.owner)]
+          : []
+      })
   }
 
   *#runStatements(results: StatementResult[]): Pauses {
