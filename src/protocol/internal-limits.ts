@@ -86,6 +86,8 @@ export const internalLimits = {
   sqlMergeBlocks: 16, // L9
   /** Blocks of unmerged layers that one write looks up. If it needs more, it waits for the merge. */
   sqlMergeSeeks: 1_000, // L7
+  /** Transactions that have stored locks at the same time. Each can cost every row lock of its tables a read. */
+  sqlStoringHolders: 32, // O16
   /** Layers that only delete rows may take this much in all while disk space is low. */
   sqlLowDiskLayerBytes: 32 * MiB, // L12
   /** Merged blocks of a layer after which their disk space is freed, without waiting for a compaction. */

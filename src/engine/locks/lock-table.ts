@@ -43,6 +43,7 @@ import {
   type HolderClient,
   type HolderId,
   type HolderLease,
+  type HolderRecord,
   LAYERS_SESSION,
   type LockClaim,
   type LockResult,
@@ -121,6 +122,11 @@ export class LockTable implements LocksView {
 
   get transactionIds(): ReadonlySet<number> {
     return this.store.transactionIds
+  }
+
+  mayStore(holder: HolderRecord | null): boolean {
+    if (!this.canStore || holder?.client.isLimited) return false
+    return Boolean(holder?.stored) || this.store.storing.length < limits.sqlStoringHolders
   }
 
   holder(session: number, number: number): StoredHolder | null {
@@ -285,7 +291,7 @@ export class LockTable implements LocksView {
     const isBlocked =
       hasConflict || (!isFirst && lock !== null && anyBlocks(lock.queue, request.mode, holder))
     if (isBlocked && (policy === 'nowait' || policy === 'skip')) return { status: 'busy', cycle: [] }
-    const canStore = request.scope === 'transaction' && !holder.client.isLimited && this.canStore
+    const canStore = request.scope === 'transaction' && this.mayStore(holder)
     const isStorable = canStore && !isBlocked && !hasQueue && request.name[0] === LOCK_KINDS.row
     if (
       isStorable &&

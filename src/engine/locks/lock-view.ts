@@ -105,13 +105,13 @@ export interface LocksView {
   readonly hasOwnerLocks: boolean
   /** O16: whether any holder has stored locks, which holds() and conflicts() do not see. */
   readonly hasStoredLocks: boolean
-  /** O16: whether row locks can be stored at present. */
-  readonly canStore: boolean
   /** How often this replica has granted the exclusive lock of a schema object. It is not replicated. */
   readonly exclusiveObjectGrants: number
   /** D21: the ids of the holders' transactions, in no particular order. */
   readonly transactionIds: ReadonlySet<number>
   readonly busy: Pick<BusyPeriod, 'extensionMs'>
+  /** O16: whether the holder, or a new one, can store row locks at present. */
+  mayStore(holder: HolderRecord | null): boolean
   holder(session: number, number: number): HolderRecord | null
   /** The holders of one node session, or all of them, sorted by id. */
   holders(session?: number): readonly HolderRecord[]

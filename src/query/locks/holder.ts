@@ -167,7 +167,7 @@ export class Holder implements RegisteredHolder {
 
   /** O16: whether it can have any number of row locks. */
   get canStore(): boolean {
-    return this.group.state.locks.canStore && this.#record?.client.isLimited !== true
+    return this.group.state.locks.mayStore(this.#record)
   }
 
   /**

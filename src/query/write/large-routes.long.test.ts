@@ -131,6 +131,19 @@ test('O16: a large statement that has lost a deadlock runs again under the lock 
   assert.equal(await run(a, 'COMMIT', 'SELECT sum(v) FROM t'), '330')
 })
 
+test('O16: only so many transactions store locks, because each costs every other writer a read', async (t) => {
+  t.after(lowerLimits({ sqlStoringHolders: 1 }))
+  const [a, b] = await open('CREATE TABLE u AS TABLE t', 'BEGIN', 'UPDATE t SET v = 1')
+  const { locks } = a.node.executor.engine
+  assert.equal(await run(b, 'BEGIN', 'UPDATE u SET v = 1', TABLE_LOCKS), 'u')
+  assert.equal(await run(b, 'ROLLBACK', 'BEGIN', 'SELECT FROM u FOR SHARE', TABLE_LOCKS), 'u')
+  assert.equal(locks.holders().filter(({ stored }) => stored !== null).length, 1)
+  assert.equal(await run(b, 'ROLLBACK'), '')
+  assert.equal(await run(a, 'UPDATE u SET v = 2', TABLE_LOCKS), '')
+  assert.equal(await run(a, 'COMMIT'), '')
+  assert.equal(await run(b, 'BEGIN', 'UPDATE u SET v = 3', TABLE_LOCKS), '')
+})
+
 test('L2: without stored locks, a statement locks its table instead of more rows than the limit', async (t) => {
   t.after(withoutStoredLocks())
   const [a, b] = await open()
