@@ -23,7 +23,8 @@ const SEPARATOR = 3
 const NAME_START = 4
 const NAME_END = 5
 const LAST = 6
-const TOKEN_SIZE = 7
+const TOKEN_SIZE = 4
+const KEY_SIZE = 7
 
 const SPACE = 0x20
 const QUOTE = 0x22
@@ -124,7 +125,7 @@ export class CanonicalJson {
   text(): string {
     const count = this.#count
     // Only the spaces after separators are not in the buffer yet.
-    this.#reserve(this.#size + count / TOKEN_SIZE)
+    this.#reserve(this.#size + Math.ceil(count / TOKEN_SIZE))
     const bytes = this.#bytes
     const tokens = this.#tokens
     let to = this.#size
@@ -140,17 +141,17 @@ export class CanonicalJson {
     return textAt(bytes, this.#size, to)
   }
 
-  #add(start: number, end: number, separator: number): number {
+  #add(start: number, end: number, separator: number, size = TOKEN_SIZE): number {
     const token = this.#count
-    if (token === this.#tokens.length) {
+    if (token + size > this.#tokens.length) {
       const old = this.#tokens
-      this.#tokens = new Int32Array(2 * token)
+      this.#tokens = new Int32Array(token + (token >> 1))
       this.#tokens.set(old)
     }
     const tokens = this.#tokens
     tokens[token + START] = start
     tokens[token + END] = end
-    tokens[token + NEXT] = this.#count = token + TOKEN_SIZE
+    tokens[token + NEXT] = this.#count = token + size
     tokens[token + SEPARATOR] = separator
     return token
   }
@@ -166,7 +167,7 @@ export class CanonicalJson {
       if (byte === BACKSLASH) end++
       isPlain = false
     }
-    const token = this.#add(start, end, separator)
+    const token = this.#add(start, end, separator, isKey ? KEY_SIZE : TOKEN_SIZE)
     if (!isPlain) this.#rewrite(token)
     if (!isKey) return end
     const tokens = this.#tokens
@@ -198,7 +199,7 @@ export class CanonicalJson {
     tokens[token + END] = this.#append(scalar)
   }
 
-  /** Links the members of the object that ends now. Of equal keys, the last wins. */
+  /** Links the members of the object that ends now. Of equal keys, the last wins. No key follows another. */
   #linkMembers(from: number): void {
     const keys = this.#keys
     const tokens = this.#tokens
