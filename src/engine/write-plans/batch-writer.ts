@@ -92,8 +92,8 @@ export class BatchWriter {
   readonly #xmin: number | null
   readonly #rowStart: number
   readonly #keys: ByteString[] = []
-  /** By index, or null for the primary key: the new keys that the write set lacks. */
-  readonly #claimed = new Map<IndexShape | null, ByteString[]>()
+  /** The keys that no committed record may have, by their index or kind. */
+  readonly #claimed = new Map<IndexShape | 'rows' | 'deleted', ByteString[]>()
   readonly #locked: ByteString[] = []
   readonly #referencing: ReferencingRow[] = []
   #changedRows = 0
@@ -111,7 +111,7 @@ export class BatchWriter {
   /** Returns null if only TableRows can write the table. A writer serves one batch. */
   static open(context: PrivateContext, rows: TableRows, statement: StatementContext): BatchWriter | null {
     const { table, hasFiles, indexes } = rows.shape
-    if (context.snapshot !== null || table.kind === 'stream' || hasFiles || rows.feed !== null) return null
+    if (table.kind === 'stream' || hasFiles || rows.feed !== null) return null
     if (isBeingChanged(table) || xminIn(context, table) === 0) return null
     if (indexes.some(({ definition }) => definition.state !== 'ready' || isCheckedAfterWrites(definition)))
       return null
@@ -129,7 +129,10 @@ export class BatchWriter {
       for (const row of made) {
         const key = hasKey ? this.#rows.keyOf(row) : encodeKey(keyTypes, [context.hiddenKeyIn(table.id)])
         const storageKey = keyspace.row(key)
-        const written = hasKey ? this.#claim(null, storageKey) : undefined
+        const written = hasKey ? this.#claim('rows', storageKey) : undefined
+        // P17: the snapshot may still have a row that another transaction has deleted.
+        if (hasKey && context.snapshot !== null)
+          this.#claimed.getOrInsert('deleted', []).push(keyspace.deleted(key))
         for (const index of btrees) this.#addEntry(index, entryValuesOf(index, row, context.meter), key, true)
         for (const link of links) this.#referencing.push({ link, row })
         this.#addRow(storageKey, { bytes: null, written }, chargedColumns(row, context, this.#budget))
@@ -207,7 +210,7 @@ export class BatchWriter {
     accepts: (row: Buffer) => boolean,
     change: (target: BatchTarget, found: FoundRow, before: StoredRow) => void,
   ): WrittenBatch | null {
-    const { meter, tables } = this.#context
+    const { meter, tables, snapshot } = this.#context
     const { table } = this.#rows.shape
     return this.#attempt(() => {
       checkReplicaIdentity(tables.definitions, table, verb)
@@ -215,6 +218,7 @@ export class BatchWriter {
       const shared = new StoredRow(meter)
       for (const [at, target] of targets.entries()) {
         const found = all[at] as FoundRow
+        snapshot?.observe(target.key, found.bytes)
         if (found.bytes === null || !accepts(found.bytes)) continue
         // A row whose parent has yet to be looked up keeps its view.
         const before = foreignKeysOf(table).length > 0 ? new StoredRow(meter) : shared
@@ -247,7 +251,7 @@ export class BatchWriter {
   }
 
   /** A key that must be new. Returns its record, if the transaction has deleted one. */
-  #claim(index: IndexShape | null, key: ByteString): WrittenRecord | undefined {
+  #claim(index: IndexShape | 'rows', key: ByteString): WrittenRecord | undefined {
     const written = this.#context.writeSet.get(key)
     if (written?.bytes) throw new Doubt()
     if (written === undefined) this.#claimed.getOrInsert(index, []).push(key)

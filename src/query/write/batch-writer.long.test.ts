@@ -160,7 +160,8 @@ test('L2: the batch writer leaves the records, totals, locks and errors that Tab
     const random = new SeededRandom(seed)
     const { setup, statement } = generate(random)
     const session = new LocalSession()
-    for (const sql of [...setup, 'BEGIN', 'SELECT pg_current_xact_id()', 'SAVEPOINT s']) {
+    const begin = seed % 3 === 0 ? 'BEGIN ISOLATION LEVEL SERIALIZABLE' : 'BEGIN'
+    for (const sql of [...setup, begin, 'SELECT pg_current_xact_id()', 'SAVEPOINT s']) {
       const answer = await session.query(sql)
       assert.ok(!('error' in answer), `${sql}: ${JSON.stringify(answer)}`)
     }
@@ -179,4 +180,40 @@ test('L2: the batch writer leaves the records, totals, locks and errors that Tab
     }
   }
   for (const [verb, batches] of Object.entries(written)) assert.ok(batches >= 20, `${verb}: ${batches}`)
+})
+
+test('L2: above read committed, a batch fails on a row that has changed since the snapshot', async (t) => {
+  const a = new LocalSession()
+  const b = new LocalSession(a.node)
+  await runAll(
+    a,
+    'CREATE TABLE t (id int PRIMARY KEY, v int)',
+    'INSERT INTO t SELECT generate_series(1, 100), 0',
+  )
+  t.after(lowerLimits({ sqlChangedRows: 40, sqlCommitRows: 40 }))
+  const again = 'INSERT INTO t SELECT generate_series(180, 100, -1)'
+  for (const [other, own] of [
+    ['UPDATE t SET v = 1 WHERE id = 90', 'UPDATE t SET v = v + 2'],
+    ['UPDATE t SET v = 2 WHERE id = 90', 'DELETE FROM t'],
+    ['DELETE FROM t WHERE id = 100', again],
+  ] as const) {
+    await runAll(a, 'BEGIN ISOLATION LEVEL REPEATABLE READ', 'SELECT count(*) FROM t')
+    assert.equal(await runAll(b, other), '')
+    assert.equal(await runAll(a, own), '40001', own)
+    await runAll(a, 'ROLLBACK')
+  }
+})
+
+test('L2: in `classic`, a batch leaves out the rows that stay the same', async (t) => {
+  const { node } = new LocalSession()
+  await node.rows('CREATE TABLE t (id INT PRIMARY KEY, v INT)')
+  await node.rows(`INSERT INTO t VALUES ${Array.from({ length: 100 }, (_, id) => `(${id}, ${id % 2})`)}`)
+  const [[seq]] = (await node.rows('SELECT MAX(_seq) FROM t')) as [[number]]
+  t.after(lowerLimits({ sqlChangedRows: 40, sqlCommitRows: 40 }))
+  const update = t.mock.method(BatchWriter.prototype, 'update')
+  await node.rows('UPDATE t SET v = 1')
+  assert.ok(update.mock.calls.some(({ result }) => result?.changedRows))
+  assert.deepEqual(await node.rows(`SELECT COUNT(*), SUM(id % 2), MIN(v) FROM t WHERE _seq > ${seq}`), [
+    [50, 0, 1],
+  ])
 })
