@@ -46,7 +46,7 @@ import type { LayerStager, RecordStream } from './layer-stager.ts'
 import { type LoggedRow, LogStaging } from './stage-log.ts'
 
 /** A batch ends at either size. What its rows need of the store is read in one local run. */
-const [BATCH_RECORDS, BATCH_BYTES] = [1_000, 256 * 1024]
+const [BATCH_RECORDS, BATCH_BYTES] = [500, 256 * 1024]
 /** The share of sqlWriteSetBytes that outdated changes take before they go to the temporary file. */
 const OUTDATED_SHARE = 1 / 8
 const NO_MESSAGES: readonly AddressedMessage[] = []
