@@ -12,6 +12,7 @@ import { nextVersion } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
+import { intercept } from '../../testing/patch.ts'
 import { type ClusterSqlClient, clientOf } from '../../testing/queries/cluster-client.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { replaced } from '../schema/change-schema.ts'
@@ -502,4 +503,21 @@ test('M16: a cursor that gives back sequence values after its commit leaves no l
   succeed(ann, 'COMMIT; SELECT * FROM notes FOR UPDATE')
   cluster.pass(200)
   assert.equal(root.query('SELECT count(*) FROM pg_locks'), root.query('SELECT 0'))
+})
+
+test("P11: among the owner's other writes, a large request in a shard ends after a few attempts", (t) => {
+  const { cluster, ann } = start()
+  succeed(ann, `INSERT INTO notes (id, tag) VALUES ${Array.from({ length: 60 }, (_, id) => `(${id}, 0)`)}`)
+  t.after(lowerLimits({ sqlChangedRows: 20, sqlCommitRows: 40 }))
+  const rivals = Array.from({ length: 10 }, () => clientOf(cluster, 'ann'))
+  for (const rival of rivals) succeed(rival, 'SELECT 1')
+  let attempts = 0
+  t.after(
+    intercept(Transaction.prototype, 'useSnapshot', ({ original }, ...args) => {
+      original(...args)
+      rivals[attempts++]?.start('UPDATE notes SET tag = tag - 1 WHERE id = 0')
+    }),
+  )
+  assert.doesNotMatch(ann.request('UPDATE notes SET tag = tag + 1 WHERE id + 0 > 0', POSTGRES), /^ERROR/)
+  assert.ok(attempts > 1 && attempts <= 4, `${attempts} attempts`)
 })

@@ -86,6 +86,8 @@ export class RequestTransaction {
         const results: StatementResult[] = []
         session.restoreSettings(settings)
         try {
+          // Rows in a shard are not locked ahead. The attempt after this one then keeps the lock that it takes.
+          transaction.escalates = this.#isLarge
           yield* this.#begin(transaction, actor, this.#isLarge || failures > ATTEMPTS_BEFORE_TABLE_LOCKS)
           yield* this.#runStatements(results)
           const answer = yield* this.#finish(transaction, actor, results)

@@ -100,7 +100,7 @@ export function* escalate(call: TransactionCall, table: TableDefinition, verb: s
     return
   const holder = holderOf(call.transaction.host, call.session)
   call.control.statement.storesLocks ||= verb !== 'move'
-  if (verb !== 'move' && holder.canStore) return
+  if (verb !== 'move' && holder.canStore && !call.transaction.escalates) return
   const requests = holder.escalation.requestsFor(call.actor, table, verb === 'move')
   if (requests.length > 0) yield* lock(holder, call, requests)
 }

@@ -114,6 +114,8 @@ export class Transaction implements ReadingTransaction {
   isExactCopy = false
   /** It may outgrow one command, because the role of a statement has allowed that. Only then does it spill. */
   mayUseLayer = false
+  /** Its large statements lock whole tables, even if they could store their row locks. */
+  escalates = false
   /** A schema change is evaluating this table's rows, and could not follow a nested write. */
   batchedTable: TableDefinition | null = null
   /** F16, F23: these tables have only some of their rows, or other columns than their parent or partitions. */
