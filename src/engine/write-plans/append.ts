@@ -19,7 +19,7 @@ import { checkRow } from './constraints.ts'
 import { checkedTokens, NO_VALUE } from './gin-entries.ts'
 import { entriesOf, indexValuesOf } from './index-entries.ts'
 import { linksOf } from './key-link.ts'
-import { KeyLookups } from './key-lookups.ts'
+import { KeyLookups, ReferencingRows } from './key-lookups.ts'
 import { keyValuesOf } from './key-values.ts'
 import { chargedColumns } from './new-row.ts'
 import type { PrivateContext } from './private-context.ts'
@@ -175,7 +175,8 @@ function checkReferences(context: PrivateContext, { table }: TableShape, rows: r
     ({ key }) => context.isDeferred?.(key) !== true,
   )
   if (links.length === 0) return
-  const referencing = rows.flatMap((row) => links.map((link) => ({ link, row })))
-  const orphan = new KeyLookups(context, '').firstOrphan(referencing, false)
+  const referencing = new ReferencingRows()
+  for (const row of rows) for (const link of links) referencing.add(link, row)
+  const orphan = new KeyLookups(context, '').firstOrphan(referencing.all, false)
   if (orphan !== null) throw orphan.link.orphanFailure(orphan.row).inRow(rows.indexOf(orphan.row))
 }

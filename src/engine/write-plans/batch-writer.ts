@@ -10,6 +10,7 @@ import { RecordBatch } from '../../lib/record-batch.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
+import { writeEntryColumns } from '../../sql/rows/directed-key.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
 import {
   assembleRow,
@@ -21,7 +22,7 @@ import {
 } from '../../sql/rows/row-codec.ts'
 import { ownerAt } from '../../sql/rows/storage-keys.ts'
 import { foreignKeysOf } from '../../sql/schema/definition.ts'
-import { isCheckedAfterWrites } from '../../sql/schema/index-keys.ts'
+import { isCheckedAfterWrites, isGinIndex } from '../../sql/schema/index-keys.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { checkReplicaIdentity } from '../../sql/schema/publications.ts'
 import { isIdentical } from '../../sql/types/compare.ts'
@@ -30,15 +31,9 @@ import { isInserted } from '../replication/table-log.ts'
 import { COST, OBJECT_BYTES, WriteBudget } from './budget.ts'
 import type { CompiledAssignment } from './compiled.ts'
 import { checkRow } from './constraints.ts'
-import {
-  countedBytesOf,
-  entryValuesOf,
-  entryWithValues,
-  haveSameEntry,
-  type IndexEntry,
-} from './index-entries.ts'
+import { entryValuesOf, hasHolder } from './index-entries.ts'
 import { type KeyLink, linksOf } from './key-link.ts'
-import { KeyLookups, type ReferencingRow } from './key-lookups.ts'
+import { KeyLookups, ReferencingRows } from './key-lookups.ts'
 import { chargedColumns, isSame } from './new-row.ts'
 import { hasProvisionalKey, type PrivateContext } from './private-context.ts'
 import { loadInSteps } from './sample.ts'
@@ -91,11 +86,12 @@ export class BatchWriter {
   readonly #totals: TableTotals
   readonly #xmin: number | null
   readonly #rowStart: number
+  readonly #prefixes: ReadonlyMap<IndexShape, ByteString>
   readonly #keys: ByteString[] = []
   /** The keys that no committed record may have, by their index or kind. */
   readonly #claimed = new Map<IndexShape | 'rows' | 'deleted', ByteString[]>()
   readonly #locked: ByteString[] = []
-  readonly #referencing: ReferencingRow[] = []
+  readonly #referencing = new ReferencingRows()
   #changedRows = 0
 
   private constructor(context: PrivateContext, rows: TableRows, statement: StatementContext) {
@@ -105,6 +101,9 @@ export class BatchWriter {
     this.#statement = statement
     this.#totals = { ...context.writeSet.writesOf(table.id) }
     this.#xmin = xminIn(context, table)
+    this.#prefixes = new Map(
+      rows.shape.btrees.map((index) => [index, rows.keyspace.index(index.definition.id)]),
+    )
     this.#rowStart = rows.keyspace.row('').length
   }
 
@@ -123,7 +122,7 @@ export class BatchWriter {
     const context = this.#context
     const { shape, keyspace } = this.#rows
     const { table, hasKey, keyTypes, btrees } = shape
-    if (shape.gins.length > 0) return null
+    if (shape.indexes.some(hasOwnEntries)) return null
     const links = this.#immediateLinks()
     return this.#attempt(() => {
       for (const row of made) {
@@ -133,8 +132,9 @@ export class BatchWriter {
         // P17: the snapshot may still have a row that another transaction has deleted.
         if (hasKey && context.snapshot !== null)
           this.#claimed.getOrInsert('deleted', []).push(keyspace.deleted(key))
-        for (const index of btrees) this.#addEntry(index, entryValuesOf(index, row, context.meter), key, true)
-        for (const link of links) this.#referencing.push({ link, row })
+        for (const index of btrees)
+          this.#addEntry(index, entryValuesOf(index, row, context.meter), storageKey, true)
+        for (const link of links) this.#referencing.add(link, row)
         this.#addRow(storageKey, { bytes: null, written }, chargedColumns(row, context, this.#budget))
       }
     })
@@ -156,13 +156,9 @@ export class BatchWriter {
     const isAffected = (columns: readonly number[]): boolean => columns.some((id) => changed.has(id))
     const { referenced } = linksOf(context.tables.definitions, table, true)
     if (isAffected(table.primaryKey) || [...referenced.values()].some(isAffected)) return null
+    const indexes = shape.indexes.filter(({ inputs }) => isAffected(inputs))
     // A default may draw from a sequence, which TableRows would do again.
-    if (
-      assignments.some(({ value }) => value === null) ||
-      shape.gins.some(({ inputs }) => isAffected(inputs))
-    )
-      return null
-    const indexes = shape.btrees.filter(({ inputs }) => isAffected(inputs))
+    if (assignments.some(({ value }) => value === null) || indexes.some(hasOwnEntries)) return null
     const links = this.#immediateLinks().filter(({ key }) => isAffected(key.columns))
     const rules = { shape: forChangesOf(shape, changed), isPostgres }
     const statement = this.#statement
@@ -177,7 +173,7 @@ export class BatchWriter {
       for (const index of indexes) this.#replaceEntry(index, key, before, after)
       for (const link of links)
         if (link.key.columns.some((id) => !isIdentical(before.at(id), after.at(id))))
-          this.#referencing.push({ link, row: after })
+          this.#referencing.add(link, after)
       const columns = chargedColumns(after, context, this.#budget)
       this.#addRow(key, found, (id) => (after.values[id] === undefined ? before.encodedAt(id) : columns(id)))
     })
@@ -186,18 +182,16 @@ export class BatchWriter {
   /** The rows are locked FOR UPDATE, or with their table. The caller enforces the keys that reference them. */
   delete(targets: readonly BatchTarget[], accepts: (row: Buffer) => boolean): WrittenBatch | null {
     const rows = this.#rows
-    const { table, btrees, gins } = rows.shape
-    if (gins.length > 0) return null
+    const { table, btrees, indexes } = rows.shape
+    if (indexes.some(hasOwnEntries)) return null
     const isReferenced = this.#context.tables.definitions.tablesReferencing(table.oid ?? 0).length > 0
     const lost: { readonly key: ByteString; readonly bytes: Buffer }[] = []
     const batch = this.#change('delete', targets, accepts, ({ key }, found, before) => {
       const bytes = found.bytes as Buffer
       // The replication log must learn of a row that is inserted and deleted again.
       if (rows.log !== null && isInserted(bytes)) throw new Doubt()
-      const suffix = key.slice(this.#rowStart)
-      if (isReferenced) lost.push({ key: suffix, bytes })
-      for (const index of btrees)
-        this.#addEntry(index, entryValuesOf(index, before, rows.meter), suffix, false)
+      if (isReferenced) lost.push({ key: key.slice(this.#rowStart), bytes })
+      for (const index of btrees) this.#addEntry(index, entryValuesOf(index, before, rows.meter), key, false)
       this.#addRow(key, found, null)
     })
     if (batch !== null) rows.onChange?.(lost.map((before) => ({ before, after: null, key: '' })))
@@ -259,39 +253,39 @@ export class BatchWriter {
     return written
   }
 
+  /** Other values with the same entry, such as 1.0 and 1.00, give two equal keys, which the sort reveals. */
   #replaceEntry(index: IndexShape, storageKey: ByteString, before: Tuple, after: Tuple): void {
-    const { keyspace, meter } = this.#rows
-    const [old, values] = [entryValuesOf(index, before, meter), entryValuesOf(index, after, meter)]
-    if (old !== null && values !== null && haveSameEntry(index, old, values)) return
-    const key = storageKey.slice(this.#rowStart)
-    // Values that are objects, or that differ only in their form, may still have the same entry.
-    const from = old && entryWithValues(keyspace, index, old, key, meter)
-    const to = values && entryWithValues(keyspace, index, values, key, meter)
-    if (from?.key === to?.key) return
-    if (from?.holder != null) this.#locked.push(storageKey)
-    if (from !== null) this.#putEntry(from, false)
-    if (to !== null) this.#putEntry(to, true)
+    const { meter } = this.#rows
+    const old = entryValuesOf(index, before, meter)
+    const values = entryValuesOf(index, after, meter)
+    if (values !== null && old?.every((value, at) => isIdentical(value, values[at] as Value))) return
+    if (old !== null && hasHolder(index.definition, old)) this.#locked.push(storageKey)
+    this.#addEntry(index, old, storageKey, false)
+    this.#addEntry(index, values, storageKey, true)
   }
 
-  #addEntry(index: IndexShape, values: readonly Value[] | null, key: ByteString, isAdded: boolean): void {
-    const { keyspace, meter } = this.#rows
-    const entry = values && entryWithValues(keyspace, index, values, key, meter)
-    if (entry !== null) this.#putEntry(entry, isAdded)
-  }
-
-  #putEntry(entry: IndexEntry, isAdded: boolean): void {
+  /** The bytes of entryWithValues(), for the row with this storage key. */
+  #addEntry(index: IndexShape, values: readonly Value[] | null, rowKey: ByteString, isAdded: boolean): void {
+    if (values === null) return
     const out = this.#records
-    const { index, key, holder, value } = entry
-    if (holder !== null && isAdded) this.#claim(index, key)
-    else if (holder !== null) this.#locked.push(key)
-    this.#count(countedBytesOf(entry))
-    this.#totals.changedBytes += key.length
+    const { definition, types } = index
+    const isUnique = hasHolder(definition, values)
+    const key = rowKey.slice(this.#rowStart)
+    const start = out.size + 4
     out.begin()
-    out.byteString(key)
-    if (!isAdded) return out.endDeletion()
-    out.endKey()
-    out.byteString(value)
-    out.endValue()
+    out.byteString(this.#prefixes.get(index) as ByteString)
+    writeEntryColumns(out, types, definition, values)
+    if (!isUnique) out.byteString(key)
+    const length = out.size - start
+    if (isAdded) {
+      out.endKey()
+      if (isUnique || definition.keys !== undefined) out.byteString(key)
+      out.endValue()
+    } else out.endDeletion()
+    this.#count(length)
+    this.#totals.changedBytes += length
+    if (isUnique && isAdded) this.#claim(index, out.key(out.count - 1))
+    else if (isUnique) this.#locked.push(out.key(out.count - 1))
   }
 
   /** `columns` is null if the row is deleted. */
@@ -337,7 +331,7 @@ export class BatchWriter {
       for (let at = 1; at < records.count; at++) if (records.compare(at - 1, at) === 0) return null
       if (!this.#claimed.values().every((keys) => areFree(this.#context, keys))) return null
       const lookups = new KeyLookups(this.#context, ownerAt(rows.keyspace.prefix))
-      if (lookups.firstOrphan(this.#referencing, true) !== null) return null
+      if (lookups.firstOrphan(this.#referencing.all, true) !== null) return null
     } catch (thrown) {
       if (thrown instanceof Doubt || thrown instanceof SqlFailure) return null
       throw thrown
@@ -390,6 +384,11 @@ class UpdatedRow implements Tuple {
     const value = this.values[column]
     return value === undefined ? this.#before.at(column) : value
   }
+}
+
+/** Only TableRows knows the entries of tokens and vectors. */
+function hasOwnEntries({ definition }: IndexShape): boolean {
+  return isGinIndex(definition) || definition.cells !== undefined
 }
 
 /** The other columns have passed these checks already. */

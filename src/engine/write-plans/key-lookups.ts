@@ -22,6 +22,22 @@ export interface ReferencingRow {
   readonly row: Tuple
 }
 
+/** The many rows of a batch have few parents. For a key of one plain value, only the first row with it is listed. */
+export class ReferencingRows {
+  readonly all: ReferencingRow[] = []
+  readonly #seen = new Map<KeyLink, Set<Value>>()
+
+  add(link: KeyLink, row: Tuple): void {
+    const { columns } = link.key
+    const value = columns.length === 1 ? link.view(row).at(columns[0] as number) : null
+    if (typeof value !== 'object') {
+      const seen = this.#seen.getOrInsertComputed(link, () => new Set())
+      if (seen.size === seen.add(value).size) return
+    }
+    this.all.push({ link, row })
+  }
+}
+
 /** The index entries or rows that may reference the key at `position` in a list. */
 export interface ChildRange extends StorageKeyRange {
   readonly position: number
