@@ -108,9 +108,9 @@ test('Q11: the plans of running queries count for the node', async () => {
 extendedTest('Q11: a long expression counts for the node, also in a query on one table', async () => {
   const node = await withOneRow()
   // Plans are made one at a time, so the queries overlap only if each takes several time slices.
-  await node.rows('INSERT INTO one SELECT * FROM generate_series(2, 200)')
-  const text = `SELECT GREATEST(${list(15_000, () => 'k')}) FROM one`
-  const outcomes = await Promise.all(Array.from({ length: 45 }, () => node.message(text)))
+  await node.rows('INSERT INTO one SELECT * FROM generate_series(2, 100)')
+  const text = `SELECT GREATEST(${list(15_000, () => 'k', ',')}) FROM one`
+  const outcomes = await Promise.all(Array.from({ length: 60 }, () => node.message(text)))
   assert.equal(outcomes[0], 'rows')
   assert.match(`${outcomes.at(-1)}`, /limit queriesBytes/)
   assert.equal(await node.message(text), 'rows')
