@@ -111,13 +111,13 @@ CREATE TABLE child (id INT PRIMARY KEY, parent INT REFERENCES t ON DELETE CASCAD
 --> postgres   | 0 | schema
 --> connection | CREATE TABLE | schema
 INSERT INTO child SELECT g, 1 + g % 2 FROM generate_series(1, 50) g
---> postgres   | 50 | lock(shared), lock(row ×6, shared), lock(row ×4) ×9, lock(row), lock(row ×4) ×2, lock(row), lock(layer), stagelayer, commit(layer)
+--> postgres   | 50 | lock(shared), lock(row ×2, shared), lock(row ×4) ×10, lock(row), lock(row ×4) ×2, lock(row), lock(layer), stagelayer, commit(layer)
 --> connection | INSERT 0 50 | lock(shared), lock(exclusive ×2), lock(privateTable), stage ×6, commit(schema, privateTable)
 INSERT INTO child VALUES (99, 999)
 --> postgres   | ORPHAN_ROW | write(insert 1)
 --> connection | 23503 | write(insert 1)
 DELETE FROM t WHERE id = 1
---> postgres   | 1 | write(delete 1), lock(shared), lock(row), lock(shared), lock(row ×4) ×6, lock(row), commit(reads ×2, 1 rows, 25 rows)
+--> postgres   | 1 | write(delete 1), lock(shared), lock(row), lock(shared), lock(row ×4) ×6, lock(row), lock(layer), stagelayer, commit(reads ×2, 1 rows, layer)
 --> connection | DELETE 1 | write(delete 1), lock(shared), lock(row), lock(shared), lock(row ×4) ×6, lock(row), lock(layer), stagelayer, commit(1 rows, layer)
 
 -- Partitions.
@@ -140,7 +140,7 @@ INSERT INTO p VALUES (200, 0)
 --> postgres   | NO_PARTITION_FOR_ROW | lock(shared)
 --> connection | 23514 | lock(shared)
 INSERT INTO p SELECT g, g FROM generate_series(70, 130) g WHERE g <> 102
---> postgres   | 60 | lock(shared) ×2, lock(row ×4) ×7, lock(row ×2), lock(shared), lock(row ×4) ×2, lock(row ×3), lock(row ×4) ×4, lock(row ×3), lock(layer), stagelayer, commit(30 rows, layer)
+--> postgres   | 60 | lock(shared) ×2, lock(row ×4) ×7, lock(row ×2), lock(shared), lock(row ×4) ×2, lock(row ×3), lock(row ×4) ×4, lock(row ×3), lock(layer), stagelayer, commit(layer)
 --> connection | INSERT 0 60 | lock(shared) ×2, lock(row ×4) ×7, lock(row ×2), lock(shared), lock(row ×4) ×2, lock(row ×3), lock(row ×4) ×4, lock(row ×3), lock(layer), stagelayer, commit(layer)
 UPDATE p SET n = 0 WHERE id = 1
 --> postgres   | 1 | lock(row, shared ×2), commit(reads ×2, 1 rows)
@@ -149,7 +149,7 @@ UPDATE p SET id = 150 WHERE id = 2
 --> postgres   | 1 | lock(row, shared ×2), lock(exclusive), lock(row), lock(row, shared), commit(reads ×2, 1 rows ×2)
 --> connection | UPDATE 1 | lock(row, shared ×2), lock(exclusive), lock(row), lock(row, shared), commit(1 rows ×2)
 UPDATE p SET n = n + 1
---> postgres   | 63 | lock(row ×31, shared ×3), lock(row ×32), lock(layer), stagelayer, commit(reads ×3, 31 rows, layer)
+--> postgres   | 63 | lock(row ×31, shared ×3), lock(row ×32), lock(layer), stagelayer, commit(reads ×3, layer)
 --> connection | UPDATE 63 | lock(row ×31, shared ×3), lock(row ×32), lock(layer), stagelayer, commit(layer)
 DELETE FROM p WHERE id > 125
 --> postgres   | 6 | lock(row ×6, shared ×2), commit(reads ×2, 6 rows)
