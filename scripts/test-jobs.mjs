@@ -18,7 +18,8 @@ const FILE_TIMEOUT_MS = 1_200_000
 /** node:test prints this once all tests have run. */
 const SUMMARY = 'ℹ duration_ms'
 /** A file that sets a variable affects the others, and one that measures the heap is slowed down by them. */
-const CANNOT_SHARE = /^\s*process\.env\.\w+ =|\b(liveBytes|collectGarbage|exposeGc|expose.gc)\b/m
+const CANNOT_SHARE =
+  /^\s*(process\.env\.\w+ =|Object\.assign\(process\.env)|\b(liveBytes|collectGarbage|exposeGc|expose.gc)\b/m
 /** A file that uses its worker's cluster (src/testing/processes/shared-cluster.ts), and the number of nodes if not one. */
 const SHARES_CLUSTER = /\b(?:(?:open|with)SharedCluster|shareNode)\((3)?/
 /** A worker runs much code a few times each, so it saves CPU time by optimizing later and collecting less often. */

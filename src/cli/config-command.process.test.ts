@@ -88,7 +88,8 @@ test('names everything that is wrong, as a start would, with exit status 2', asy
 
 test('warns of backups that would fail: a start does not', async () => {
   const words = ['--backup-to', 's3://bucket/kvorum', '--backup-key-file', 'nothing']
-  const { status, stderr } = await check(words, { AWS_REGION: '', AWS_DEFAULT_REGION: '' })
+  const unset = { AWS_REGION: '', AWS_DEFAULT_REGION: '', AWS_ENDPOINT_URL: '', AWS_ENDPOINT_URL_S3: '' }
+  const { status, stderr } = await check(words, unset)
   assert.equal(status, 0)
   assert.match(stderr, /warning: Backups will fail: ENOENT.*nothing/)
   assert.match(stderr, /warning: Backups will fail: Cannot use s3:\/\/bucket\/kvorum for backups: /)
